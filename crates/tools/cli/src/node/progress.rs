@@ -87,7 +87,9 @@ fn progress(status: &ClusterStatus, node: &str, label: &str, goal: Goal) -> (Str
     });
     let (votes, all) = (votes.count(), status.groups.len());
     if let Some(member) = member.filter(|_| status.placement.is_some()) {
-        return placed_progress(member, label, goal);
+        let (line, is_done) = placed_progress(member, label, goal);
+        let note = permit_note(status).filter(|_| !is_done);
+        return (line + &note.unwrap_or_default(), is_done);
     }
     match (goal, member) {
         (Goal::Active, Some(member)) if member.membership == MembershipStatus::Active => (
@@ -135,10 +137,29 @@ fn placed_progress(member: &NodeStatus, label: &str, goal: Goal) -> (String, boo
     }
 }
 
+/// Returns a sentence that names a member whose stop permit may delay the change.
+fn permit_note(status: &ClusterStatus) -> Option<String> {
+    let holder = status.nodes.iter().find(|it| it.has_stop_permit)?;
+    let name = printable::line(holder.name.as_deref().unwrap_or(&holder.id));
+    Some(format!(
+        " The shards on {name} do not move while it holds a stop permit."
+    ))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::status::tests::{IDS, healthy};
+
+    #[test]
+    fn the_holder_of_a_stop_permit_is_named() {
+        let mut status = healthy();
+        assert_eq!(permit_note(&status), None);
+        status.nodes[1].name = Some("other".to_owned());
+        status.nodes[1].has_stop_permit = true;
+        let note = " The shards on other do not move while it holds a stop permit.";
+        assert_eq!(permit_note(&status).as_deref(), Some(note));
+    }
 
     #[test]
     fn a_change_is_complete_when_the_node_is_active_or_no_longer_listed() {
