@@ -61,7 +61,7 @@ pub struct PrepareStop {
     /// The name or ID of the member. Defaults to the responding node.
     #[serde(default)]
     pub node: Option<String>,
-    /// What to do. Defaults to `permit`.
+    /// The action to take. Defaults to `permit`.
     #[serde(default)]
     pub action: StopAction,
 }

@@ -128,7 +128,7 @@ pub struct NodeStatus {
     pub has_stop_permit: bool,
 }
 
-/// How well a node is suited to lead Raft groups. The variants are ordered from best to worst.
+/// A node's suitability to lead Raft groups. The variants are ordered from best to worst.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
