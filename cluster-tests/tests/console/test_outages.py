@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from squorum_tests.browser.console import queue_route
+from squorum_tests.browser.console import HOST_NAME, queue_route
 from squorum_tests.browser.scene import Scene
 from squorum_tests.nodes.cluster import on_loopback
 from squorum_tests.sqs.access_keys import ROOT
@@ -104,3 +104,22 @@ def test_data_is_marked_as_stale_while_the_console_has_lost_its_node(console, sc
     scene.node.start()
     expect(console.main).not_to_contain_text("Stale since")
     expect(console.main.get_by_role("alert")).to_have_count(0)
+
+
+@LONG
+def test_a_cut_link_and_a_slow_node_are_named(make_large_cluster, open_console):
+    arguments = ("--shards", "2", "--allowed-hosts", HOST_NAME)
+    cluster = make_large_cluster(3, 3, replication_factor=None, arguments=arguments)
+    cluster.start()
+    # The browser connects only to the loopback interface, and the nodes have their own networks.
+    console = open_console(cluster.nodes[2], is_proxied=True)
+    console.open("cluster")
+    cluster.links.cut(0, 1)
+    expect(console.region("Health")).to_contain_text("link between nodes node0 and node1 is cut")
+    expect(console.rows("Nodes").filter(has_text="Badly connected")).to_have_count(2)
+    assert console.serious_violations() == []
+
+    cluster.heal()
+    cluster.links.delay(0.23, 0)
+    expect(console.rows("Nodes").filter(has_text="Slow")).to_contain_text(["node0"])
+    expect(console.rows("Nodes").filter(has_text="Recovering")).to_contain_text(["node1"])
