@@ -2,6 +2,7 @@
 //! hashes.
 
 use std::fmt;
+use std::io::{self, Write};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
@@ -38,7 +39,8 @@ impl Trace {
             chain_digest(hash, u64::from_le_bytes(word))
         });
         if state.is_printed {
-            println!("{text}");
+            // The reader may have closed the pipe, and a panic here would hang the simulation.
+            state.is_printed = writeln!(io::stdout(), "{text}").is_ok();
         }
     }
 
