@@ -16,7 +16,7 @@ use crate::error::{FatalError, FatalHook};
 use crate::raft_types::TypeConfig;
 use crate::sleep_watch::SleepWatch;
 use crate::state_machine::{PublishedState, StateMachine};
-use crate::transport::Registration;
+use crate::transport::{Registration, usable_lease};
 
 /// This node's view of the current leader and term of a group.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -90,7 +90,7 @@ impl RaftGroup {
         if voters().all(|voter| voter != own_id) {
             return false;
         }
-        let lease = self.inner.lease - self.inner.lease / 10;
+        let lease = usable_lease(self.inner.lease);
         let woke_at = self.inner.sleep.as_ref().and_then(SleepWatch::woke_at);
         let awake_for = woke_at.map_or(Duration::MAX, |woke_at| woke_at.elapsed());
         let lease_start = metrics.last_quorum_acked;

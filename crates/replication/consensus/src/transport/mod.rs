@@ -65,7 +65,7 @@ pub(crate) use self::registry::{Registration, Registry, RunningGroup};
 pub use self::service::RaftService;
 pub use self::snapshot_metrics::SnapshotCounts;
 use self::snapshot_throttle::SnapshotThrottle;
-pub(crate) use self::tenure::Tenure;
+pub(crate) use self::tenure::{Tenure, usable_lease};
 
 /// The Raft transport of a node, shared by all of its groups.
 pub struct RaftTransport {

@@ -119,6 +119,15 @@ impl Tenure {
     }
 }
 
+/// Returns the part of `lease` during which the leader serves requests. The rest allows for clock
+/// drift.
+///
+/// A leader must judge its progress by the same duration. Otherwise, a round trip between the two
+/// would keep it from serving, but not make it give way.
+pub(crate) fn usable_lease(lease: Duration) -> Duration {
+    lease - lease / 10
+}
+
 /// Returns `true` if the leader should send heartbeats, given how long it has been unable to reach
 /// a quorum.
 pub(super) fn may_send_heartbeats(silent_for: Duration, lease: Duration) -> bool {

@@ -17,7 +17,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use super::contacts::Contacts;
 use super::registry::{Registry, RunningGroup};
-use super::tenure::{Sample, gives_up, may_send_heartbeats};
+use super::tenure::{Sample, gives_up, may_send_heartbeats, usable_lease};
 
 /// Triggers heartbeats every `period` until no groups are registered.
 pub(super) async fn run(registry: Weak<Registry>, period: Duration) {
@@ -78,7 +78,7 @@ fn observe(group: &RunningGroup, registry: &Registry, grace: Duration, is_regula
     };
     let sample = Sample {
         term,
-        has_lease: lease_age < group.lease,
+        has_lease: lease_age < usable_lease(group.lease),
         applied_index: metrics.last_applied.map(|id| id.index()),
         last_log_index: metrics.last_log_index,
     };
