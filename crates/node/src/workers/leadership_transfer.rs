@@ -57,8 +57,9 @@ async fn transfer_group(group: &RaftGroup, view: &ClusterView, successors: Succe
         let Some(successor) = successor(group, view, successors) else {
             return;
         };
-        match group.transfer_leadership(successor).await {
-            Ok(()) | Err(TransferError::OtherNodeElected(_)) => {
+        let outcome = group.transfer_leadership(successor).await;
+        match outcome.map(|()| successor) {
+            Ok(successor) | Err(TransferError::OtherNodeElected(successor)) => {
                 tracing::info!(group = %group.id(), %successor, "transferred leadership");
                 return;
             }
