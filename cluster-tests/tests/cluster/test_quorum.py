@@ -5,6 +5,7 @@ import time
 import pytest
 
 from squorum_tests.nodes.cluster import verdict_of
+from squorum_tests.nodes.leaders import wait_for_meta_leader
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue
@@ -100,3 +101,15 @@ def test_leaders_are_balanced_after_a_restart(cluster):
         assert time.monotonic() - started < BALANCED_DEADLINE_SECONDS, f"unbalanced: {leads}"
         time.sleep(0.5)
     print(f"balanced {time.monotonic() - started:.1f} s after the restart: {leads}")
+
+
+def test_a_restarted_node_is_not_ready_with_a_leader_that_it_only_remembers(cluster):
+    cluster.wait_until_well()
+    leader = wait_for_meta_leader(cluster)
+    cluster.kill(0, 1, 2)
+    followers = [cluster.nodes[index] for index in cluster.others(leader)]
+    for node in followers:
+        node.spawn()
+    for node in followers:
+        node.wait_until_ready()
+    assert sum(node.metric("squorum_group_leads", group="meta") for node in followers) == 1

@@ -135,6 +135,8 @@ impl Node {
     fn leader_problem(&self, group: &RaftGroup) -> Option<&'static str> {
         let (leadership, view) = (group.leadership(), &self.members.view);
         let is_stalled = match leadership.leader {
+            // After a restart, a replica remembers its last leader, which may no longer be running.
+            Some(leader) if view.last_seen(leader).is_none() => return Some("has no leader"),
             Some(leader) if leader != group.node() => {
                 let report = view.report(leader).filter(|_| view.is_alive(leader));
                 let replica = report.as_ref().and_then(|it| it.group(group.id()));
