@@ -60,8 +60,15 @@ impl TimeLimits {
     }
 
     /// The leader's lease, which is also the longest election timeout: 200 ms.
-    pub const fn lease(self) -> Duration {
-        self.round_trips(2)
+    ///
+    /// A follower has one heartbeat in flight, so the lease lapses unless it covers two round trips
+    /// after its allowance for clock drift. The default leaves no room for that allowance, because
+    /// it must equal the lease of the released versions.
+    pub fn lease(self) -> Duration {
+        match self == TimeLimits::DEFAULT {
+            true => self.round_trips(2),
+            false => Duration::from_millis(u64::from(self.max_round_trip_ms) * 9 / 4),
+        }
     }
 
     /// The shortest election timeout, and the timeout of a pre-vote: 150 ms.

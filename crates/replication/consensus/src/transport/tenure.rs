@@ -187,6 +187,14 @@ mod tests {
     }
 
     #[test]
+    fn a_configured_round_trip_fits_into_the_usable_lease_twice() {
+        let configured = TimeLimits::ROUND_TRIP_MS.skip(1);
+        for limits in configured.filter_map(TimeLimits::new) {
+            assert!(usable_lease(limits.lease()) > 2 * limits.max_round_trip());
+        }
+    }
+
+    #[test]
     fn an_isolated_leader_alternates_between_pausing_and_sending() {
         let may = |ms| may_send_heartbeats(Duration::from_millis(ms), LIMITS.lease());
         assert!(may(0) && may(199));

@@ -98,10 +98,6 @@ impl Run<'_> {
     fn requests_take_few_round_trips(&self) -> Checked {
         let (round_trip_ms, Range { start, .. }) = (self.plan.round_trip_ms, self.fault_ms.clone());
         let changes = || self.record.leader_changes().map(|(_, at_ms)| at_ms);
-        // A lease must last for two round trips. Close to the limit of the cluster, it lapses for
-        // moments, and a request that arrives then is sent again.
-        let limit_ms = u64::from(self.plan.limits.max_round_trip_ms());
-        let round_trips_max = 1 + u64::from(100 * round_trip_ms > 85 * limit_ms);
         let is_late = |it: &&Request| match (self.plan.case, it.operation) {
             (Case::Regions, _) if it.began_ms < start || it.ended_ms >= self.failover_ms() => false,
             (Case::Regions, _)
@@ -111,7 +107,7 @@ impl Run<'_> {
             }
             (Case::Regions, Operation::Authorize) => it.ended_ms > it.began_ms,
             (Case::Regions, Operation::EmptyPoll) => {
-                it.ended_ms - it.began_ms > (round_trips_max + 1) * round_trip_ms - 20
+                it.ended_ms - it.began_ms > 2 * round_trip_ms - 20
             }
             // A request must not go on waiting for a leader that has been replaced.
             (Case::Frozen, Operation::Confirm) if it.node != self.victim => {
