@@ -103,13 +103,19 @@ def test_leaders_are_balanced_after_a_restart(cluster):
     print(f"balanced {time.monotonic() - started:.1f} s after the restart: {leads}")
 
 
-def test_a_restarted_node_is_not_ready_with_a_leader_that_it_only_remembers(cluster):
-    cluster.wait_until_well()
-    leader = wait_for_meta_leader(cluster)
+def test_a_restarted_node_is_not_ready_with_a_leader_that_it_only_remembers(make_cluster):
+    cluster = make_cluster(arguments=("--shards", "1"))
+    cluster.start()
+    # A replica stores who the leader is only if it has missed the election.
     cluster.kill(0, 1, 2)
-    followers = [cluster.nodes[index] for index in cluster.others(leader)]
-    for node in followers:
-        node.spawn()
-    for node in followers:
-        node.wait_until_ready()
-    assert sum(node.metric("squorum_group_leads", group="meta") for node in followers) == 1
+    cluster.nodes[0].spawn()
+    cluster.start_node(1)
+    cluster.start_node(2)
+    leader = wait_for_meta_leader(cluster)
+    term = cluster.nodes[leader].metric("squorum_group_term", group="meta")
+    cluster.kill(0, 1, 2)
+
+    other, observed = cluster.others(leader)
+    cluster.nodes[other].spawn()
+    cluster.start_node(observed)
+    assert cluster.nodes[observed].metric("squorum_group_term", group="meta") > term

@@ -99,6 +99,15 @@ def stopped_with_old_majority(make_cluster, copied: str = "stopped"):
     return cluster
 
 
+def continue_without_newer(cluster, order=RESTORED) -> None:
+    """Starts the restored nodes and lets them accept five messages, so that the histories differ.
+
+    Until then, their history may be a prefix of the newer one, and the newer node may be elected.
+    """
+    start(cluster, *order)
+    send(cluster.nodes[0], 5)
+
+
 def assert_stops(cluster) -> None:
     """Waits until the newer node stops, and checks what it and the other nodes report."""
     newer = cluster.nodes[NEWER]
@@ -128,17 +137,17 @@ def assert_newer_data_is_intact(cluster) -> None:
 
 def test_the_newer_node_stops_and_keeps_its_data(make_cluster, tmp_path):
     cluster = stopped_with_old_majority(make_cluster)
-    start(cluster, *RESTORED)
+    continue_without_newer(cluster)
     cluster.nodes[NEWER].spawn()
     assert_stops(cluster)
-    assert count_at(cluster.nodes[0]) == 100
+    assert count_at(cluster.nodes[0]) == 105
     send(cluster.nodes[0], 5)
 
     cluster.kill(0, 1, 2)
     repository = Directory(tmp_path / "salvaged")
     *restored, newer = (node.data_dir for node in cluster.nodes)
     assert "different histories" in repository.fail("salvage", *restored, newer)
-    assert repository.salvage(*restored)["backup"]["messages"] == 105
+    assert repository.salvage(*restored)["backup"]["messages"] == 110
     assert repository.salvage(newer)["backup"]["messages"] == 150
     assert_newer_data_is_intact(cluster)
 
@@ -158,12 +167,14 @@ def test_the_newer_node_is_elected_if_it_is_running_in_time(make_cluster):
 @pytest.mark.parametrize("order", list(itertools.permutations(range(3))), ids=str)
 def test_every_start_order(make_cluster, order):
     cluster = stopped_with_old_majority(make_cluster)
-    start(cluster, *order[:2])
     last = cluster.nodes[order[2]]
-    last.spawn()
     if order[2] == NEWER:
+        continue_without_newer(cluster, order[:2])
+        last.spawn()
         assert_stops(cluster)
     else:
+        start(cluster, *order[:2])
+        last.spawn()
         wait_for(lambda: "rejected this node" in reason(last))
         assert count_at(cluster.nodes[NEWER]) == 150
 
@@ -201,8 +212,7 @@ def test_the_restored_nodes_have_continued(make_cluster, copied, progress):
 def test_both_histories_start_together(make_cluster):
     """The newer node has the longer log here, but must not overwrite the others either."""
     cluster = stopped_with_old_majority(make_cluster)
-    start(cluster, *RESTORED)
-    send(cluster.nodes[0], 5)
+    continue_without_newer(cluster)
     stop(cluster, *RESTORED)
     cluster.nodes[NEWER].spawn()
     start(cluster, *RESTORED)
@@ -227,7 +237,7 @@ def test_the_newer_node_was_only_paused(make_cluster):
 @VARIANT
 def test_the_loss_is_accepted_by_replacing_the_node(make_cluster):
     cluster = stopped_with_old_majority(make_cluster)
-    start(cluster, *RESTORED)
+    continue_without_newer(cluster)
     cluster.nodes[NEWER].spawn()
     assert_stops(cluster)
     status = cluster.nodes[0].status()
@@ -237,4 +247,4 @@ def test_the_loss_is_accepted_by_replacing_the_node(make_cluster):
     replaced = cluster.command(0, "node", "replace", lost)
     assert replaced.returncode == 0, replaced.stderr
     cluster.wait_until_well()
-    assert count_at(cluster.nodes[NEWER]) == 100
+    assert count_at(cluster.nodes[NEWER]) == 105
