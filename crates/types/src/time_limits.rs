@@ -62,7 +62,7 @@ impl TimeLimits {
     /// The leader's lease, which is also the longest election timeout: 200 ms.
     ///
     /// A follower has one heartbeat in flight, so the lease lapses unless it covers two round trips
-    /// after its allowance for clock drift. The default leaves no room for that allowance, because
+    /// after its allowance for clock drift. The default does not include that allowance, because
     /// it must equal the lease of the released versions.
     pub fn lease(self) -> Duration {
         match self == TimeLimits::DEFAULT {

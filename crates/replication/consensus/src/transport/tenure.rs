@@ -122,7 +122,7 @@ impl Tenure {
 /// Returns the part of `lease` during which the leader serves requests. The rest allows for clock
 /// drift.
 ///
-/// A leader must judge its progress by the same duration. Otherwise, a round trip between the two
+/// A leader must measure its progress by the same duration. Otherwise, a round trip between the two
 /// would keep it from serving, but not make it give way.
 pub(crate) fn usable_lease(lease: Duration) -> Duration {
     lease - lease / 10
