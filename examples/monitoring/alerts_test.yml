@@ -437,10 +437,36 @@ tests:
           - {labels: '{alertname="SquorumShardUnavailable"}', value: 1}
           - {labels: '{alertname="SquorumShardUnderReplicated"}', value: 1}
 
-  - name: no backup at all
+  - name: damage that is not repaired promptly
     interval: 1m
     input_series:
-      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x1620'}
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x20'}
+      - {series: 'squorum_damaged_messages{job="squorum", instance="a"}', values: '3x2 0x5 2x11'}
+      - {series: 'squorum_damaged_messages{job="squorum", instance="b"}', values: '0x8 2x11'}
+      - {series: 'squorum_storage_damaged{job="squorum", instance="a"}', values: '1x2 0x17'}
+      - {series: 'squorum_storage_damaged{job="squorum", instance="b"}', values: '1x20'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 13m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="SquorumMessagesDamaged"}', value: 1}
+          - {labels: '{alertname="SquorumStorageDamaged", instance="b"}', value: 1}
+
+  # These cases share one test, because evaluating the rules for two days is slow.
+  - name: no backup at all, and scrubs that have stopped or never finish
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x3000'}
+      - {series: 'squorum_scrub_completed_at_seconds{job="squorum", instance="stopped"}', values: '1x3000'}
+      - {series: 'squorum_scrub_completed_at_seconds{job="squorum", instance="never"}', values: '0x3000'}
+      - {series: 'squorum_scrub_completed_at_seconds{job="squorum", instance="slow"}', values: '0x1799 108000x1200'}
+      - {series: 'squorum_scrub_completed_at_seconds{job="squorum", instance="new"}', values: '_x2000 0x1000'}
     promql_expr_test:
       - expr: *firing
         eval_time: 25h
@@ -449,6 +475,16 @@ tests:
         eval_time: 26h10m
         exp_samples:
           - {labels: '{alertname="SquorumNeverBackedUp"}', value: 1}
+      - expr: *firing
+        eval_time: 48h
+        exp_samples:
+          - {labels: '{alertname="SquorumNeverBackedUp"}', value: 1}
+      - expr: *firing
+        eval_time: 49h10m
+        exp_samples:
+          - {labels: '{alertname="SquorumNeverBackedUp"}', value: 1}
+          - {labels: '{alertname="SquorumScrubOverdue", instance="stopped"}', value: 1}
+          - {labels: '{alertname="SquorumScrubOverdue", instance="never"}', value: 1}
 
   - name: problems that the nodes diagnose
     interval: 1m

@@ -333,6 +333,38 @@ groups:
           summary: "{{ $labels.instance }} has only {{ $value | humanize1024 }}B of disk space left for messages"
           description: "When the space runs out, sends are rejected, starting with the largest queues. Run `squorum queue list --order size` to find those queues."
 
+      # Every replica reports the same messages, so the counts must not be added up.
+      - alert: SquorumMessagesDamaged
+        expr: max by (job) (squorum_damaged_messages) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Damaged messages cannot be delivered, because no intact copy has been found"
+          description: "Their FIFO groups wait too. Start any members that are down. Then run `squorum scrub status` to list the messages, and delete those that have no other copies."
+
+      - alert: SquorumStorageDamaged
+        expr: squorum_storage_damaged == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The state store or log of {{ $labels.instance }} is damaged"
+          description: "Keep all members running, and check the node's disk. Run `squorum status` to see whether the node can repair itself."
+
+      # A pass starts six hours after the previous one and can take a day. The metric is 0 until the first
+      # pass is complete.
+      - alert: SquorumScrubOverdue
+        expr: |
+          time() - (squorum_scrub_completed_at_seconds > 0) > 48 * 3600
+          or squorum_scrub_completed_at_seconds == 0 and squorum_scrub_completed_at_seconds offset 48h == 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has not completed a scrub for two days"
+          description: "Damage on its disk can go unnoticed. Run `squorum scrub status` to see the progress, and search the node's log for `could not complete a scrub`."
+
       - alert: SquorumLeadersChange
         expr: sum by (instance) (increase(squorum_group_leader_changes_total[10m])) > 30
         for: 5m
