@@ -10,8 +10,9 @@ import uuid
 
 import pytest
 
+from squorum_tests.backup.repository import Directory
 from squorum_tests.machines import network
-from squorum_tests.nodes.cluster import Cluster, in_namespaces, on_loopback
+from squorum_tests.nodes.cluster import Cluster, in_namespaces, on_loopback, peers_on_loopback
 from squorum_tests.nodes.large_cluster import LargeCluster
 from squorum_tests.nodes.node import Node, binary
 from squorum_tests.nodes.released import FIRST_RELEASE
@@ -162,6 +163,33 @@ def own_node(make_node):
     node = make_node()
     node.start()
     return node
+
+
+@pytest.fixture
+def repository(tmp_path):
+    return Directory(tmp_path / "repository")
+
+
+@pytest.fixture
+def start_cluster(make_node):
+    """Starts a new cluster. Each function in `setup` is applied to every node before it starts."""
+
+    def start(count, *setup, shards=2) -> Cluster:
+        peers = peers_on_loopback(count) if count > 1 else [()]
+        cluster = Cluster([make_node(arguments=(*own, "--shards", str(shards))) for own in peers])
+        for node in cluster.nodes:
+            for configure in setup:
+                configure(node)
+        cluster.start()
+        cluster.wait_until_well()
+        return cluster
+
+    return start
+
+
+@pytest.fixture
+def start_node(start_cluster):
+    return lambda *setup, **options: start_cluster(1, *setup, **options).nodes[0]
 
 
 @pytest.fixture

@@ -90,7 +90,7 @@ def simulate(simulation: Path, layer: str, count: int, first: int = 0) -> list[s
 
 
 def cluster_check_clean(simulation: Path) -> str | None:
-    for layer in ("groups", "queues", "backups", "partial", "scale", "backlog"):
+    for layer in ("groups", "queues", "backups", "partial", "damage", "scale", "backlog"):
         result = run(simulate(simulation, layer, CLUSTER_CLEAN_SEEDS), None)
         if result.returncode != 0:
             return result.stdout + result.stderr

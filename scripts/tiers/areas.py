@@ -84,6 +84,11 @@ AREAS = {
         ],
         tests=["cluster", "commands", "faults", "checker"],
     ),
+    "repair": Area(
+        "scrubbing, and the repair of damaged bodies and files",
+        tests=["repair"],
+        runs=[["--numprocesses=3"]],
+    ),
     "partial": Area("slow nodes, cut links, long round trips and stop permits", tests=["partial"]),
     "scale": Area(
         "clusters with more nodes than replicas: rebalancing, zones, throughput and storage",

@@ -230,3 +230,4 @@ def test_the_cluster_page_shows_certificates_and_the_last_backup(make_node, open
     visit(console, "cluster", "Last backup")
     expect(console.region("Certificates")).to_contain_text(re.compile(r"Clients.*expires\sin "))
     expect(console.region("Details")).to_contain_text(re.compile(r"Last backup.* ago"))
+    expect(console.region("Details")).to_contain_text(re.compile(r"Last scrub.* ago"))

@@ -8,7 +8,6 @@ from squorum_tests.backup.contents import queue_of
 from squorum_tests.backup.flows import on_each_shard
 from squorum_tests.backup.load import Load
 from squorum_tests.backup.outcome import Expectation
-from squorum_tests.backup.repository import Directory
 from squorum_tests.nodes.large_cluster import LargeCluster
 from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.node import Node
@@ -17,11 +16,6 @@ from squorum_tests.size import size
 SHARDS = 4
 ARGUMENTS = ("--shards", str(SHARDS))
 BODIES = ["first", "second"]
-
-
-@pytest.fixture
-def repository(tmp_path) -> Directory:
-    return Directory(tmp_path / "repository")
 
 
 @pytest.fixture

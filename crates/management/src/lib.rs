@@ -25,6 +25,7 @@ use squorum_node::{Node, NodeError, NodeOptions, NodeParts};
 use tokio::sync::watch;
 
 pub use self::administration::Administration;
+pub use self::administration::ScrubOverview;
 pub use self::administration::{
     AdministrationError, ClusterKeyInfo, ExposureReport, KeyOverview, KmsKeyUse, MessageScan,
     NeededKmsKeys, NodeKeys, Secret, UpgradeError, certificate_finding,

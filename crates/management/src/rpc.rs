@@ -182,10 +182,12 @@ impl Management for ManagementService {
         &self,
         request: Request<proto::ChunksRequest>,
     ) -> Result<Response<proto::ListChunksResponse>, Status> {
-        let snapshots = &self.node()?.backups.snapshots;
-        Ok(Response::new(
-            snapshots.list_chunks(request.into_inner()).await,
-        ))
+        let node = self.node()?;
+        let page = node
+            .backups
+            .snapshots
+            .list_chunks(node.gateway(), request.into_inner());
+        Ok(Response::new(page.await))
     }
 
     async fn read_chunk(
@@ -207,6 +209,14 @@ impl Management for ManagementService {
             .snapshots
             .release(&request.get_ref().snapshot);
         Ok(Response::new(proto::ReleaseSnapshotResponse {}))
+    }
+
+    async fn read_damage(
+        &self,
+        _request: Request<proto::ReadDamageRequest>,
+    ) -> Result<Response<proto::ReadDamageResponse>, Status> {
+        let report = self.node()?.administration.local_scrub_report();
+        Ok(Response::new(proto::ReadDamageResponse { report }))
     }
 
     async fn read_refusals(

@@ -42,6 +42,7 @@ mod options;
 pub mod proposals;
 mod quotas;
 pub mod records;
+pub mod repair;
 pub mod replicas;
 pub mod requests;
 mod restore_fence;
@@ -55,9 +56,9 @@ pub mod workers;
 
 pub use squorum_cluster::{
     AvailabilityProbe, BootstrapError, ClusterHealth, ClusterStatus, Disk, DiskSpace,
-    FileSystemDisk, Finding, FindingKind, Fitness, GroupStatus, MembershipStatus, NodeState,
-    NodeStatus, PlacementStatus, ReplicaStatus, Severity, Standing, Straggler, WaitingNode,
-    status_during_startup,
+    FileSystemDisk, Finding, FindingKind, Fitness, GroupStatus, LocalRow, MembershipStatus,
+    NodeState, NodeStatus, PlacementStatus, ReplicaStatus, Severity, Standing, Straggler,
+    WaitingNode, check_store_covers_log, read_record, scrub_status, status_during_startup,
 };
 pub use squorum_consensus::SnapshotCounts;
 pub use squorum_meta::command::ChangeRecords;

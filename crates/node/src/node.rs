@@ -84,6 +84,14 @@ impl Node {
         }
     }
 
+    /// Waits until the node should give up its damaged state store, and returns the damage. The other
+    /// members can then rebuild the node, and none of them needs its data.
+    pub async fn must_rebuild(&self) -> String {
+        let mut rebuild = self.gateway.damage.rebuild.subscribe();
+        let reason = rebuild.wait_for(Option::is_some).await;
+        reason.ok().and_then(|it| it.clone()).unwrap_or_default()
+    }
+
     /// Returns `true` if this node has seen all of its shards move to other members.
     pub fn is_drained(&self) -> bool {
         let members = &self.members;

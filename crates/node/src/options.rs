@@ -47,6 +47,9 @@ pub struct NodeOptions {
     /// that was started on a copy of its data directory. The value is derived from a counter in the
     /// data directory, and is `None` if no counter is available.
     pub incarnation: Option<Incarnation>,
+    /// Whether the state store found a body file missing when it was opened. The node then scrubs at
+    /// once.
+    pub lacks_bodies: bool,
     /// Number of shards to create if this node bootstraps a cluster. The number cannot be changed
     /// afterwards.
     pub shard_count: u16,
@@ -169,6 +172,7 @@ impl NodeOptions {
             peer_connections_max: squorum_peer::CONNECTIONS_MAX,
             replaces: None,
             incarnation: None,
+            lacks_bodies: false,
             shard_count: 8,
             replication_factor: None,
             feature_level: FEATURE_LEVEL,

@@ -105,10 +105,20 @@ impl DataDirectory {
         let Some(lost) = self.read_node_id("replaces")? else {
             return Ok(None);
         };
-        if self.read_node_id("node-id")? == Some(lost) {
+        if self.read_node_id("node-id").ok().flatten() == Some(lost) {
             self.quarantine(lost)?;
         }
         Ok(Some(lost))
+    }
+
+    /// Returns the directories of the state stores that have been quarantined.
+    pub(crate) fn quarantined_stores(&self) -> Vec<PathBuf> {
+        let nodes = fs::read_dir(self.path.join("lost"))
+            .into_iter()
+            .flatten()
+            .flatten();
+        let stores = nodes.map(|node| node.path().join("state"));
+        stores.filter(|path| path.is_dir()).collect()
     }
 
     /// Deletes the quarantined data. This is called once the node has rejoined the cluster.
@@ -132,9 +142,12 @@ impl DataDirectory {
             return Ok(id);
         }
         let id = NodeId(entropy.next_u64());
+        self.restore_node_id(id).map(|()| id)
+    }
+
+    pub(crate) fn restore_node_id(&self, id: NodeId) -> anyhow::Result<()> {
         let written = self.write_node_id("node-id", id);
-        written.with_context(|| format!("cannot write the node ID to {}", self.path.display()))?;
-        Ok(id)
+        written.with_context(|| format!("cannot write the node ID to {}", self.path.display()))
     }
 
     /// Returns the stored node ID, or `None` if the directory does not have one yet.
@@ -182,7 +195,7 @@ impl DataDirectory {
         // needs no extra space.
         let overwrite = || writeln!(OpenOptions::new().write(true).open(&file)?, "{token}");
         let written = write().or_else(|error| match error.kind() {
-            io::ErrorKind::StorageFull => overwrite(),
+            io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => overwrite(),
             _ => Err(error),
         });
         written.with_context(|| format!("cannot write {}", file.display()))?;

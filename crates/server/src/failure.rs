@@ -1,7 +1,10 @@
-//! Aborts the process after a fatal error or a panic.
+//! Aborts or restarts the process after a fatal error or a panic.
 
 use std::backtrace::{Backtrace, BacktraceStatus};
+use std::env;
+use std::os::unix::process::CommandExt;
 use std::panic::{self, PanicHookInfo};
+use std::process::Command;
 
 use crate::output;
 
@@ -18,6 +21,20 @@ pub(crate) fn fatal(reason: &str) -> ! {
     output::print_error(&format!("squorum: fatal: {reason}\n"));
     output::finish_after_fatal_error();
     std::process::abort()
+}
+
+/// Replaces the process with a new run of the same command, which needs no service manager. To the
+/// data directory, this is the same as a crash.
+pub(crate) fn restart(reason: &str) -> ! {
+    tracing::warn!(reason, "restarting the node");
+    output::finish_after_fatal_error();
+    let mut words = env::args_os();
+    let name = words.next().unwrap_or_default();
+    let error = match env::current_exe() {
+        Ok(program) => Command::new(program).arg0(name).args(words).exec(),
+        Err(error) => error,
+    };
+    fatal(&format!("{reason}; could not restart: {error}"))
 }
 
 /// Installs a panic hook that aborts the process unless the panic is on a request thread.

@@ -18,10 +18,18 @@ const NAME: &str = "starts";
 /// The incarnation file is overwritten in place, so the write should succeed even on a full disk.
 /// If it fails anyway, this function returns the previous incarnation. That is safe to reuse,
 /// because the node's peers already know it and will accept it.
-pub(crate) fn next_incarnation(directory: &Path, entropy: &dyn Entropy) -> Option<Incarnation> {
-    let last = read(directory);
+///
+/// A file with a lower count than `boot_count_min` is damaged, and is treated like a missing one.
+pub(crate) fn next_incarnation(
+    directory: &Path,
+    boot_count_min: u64,
+    entropy: &dyn Entropy,
+) -> Option<Incarnation> {
+    let last = read(directory).filter(|last| last.boot_count >= boot_count_min);
     let incarnation = Incarnation {
-        boot_count: last.map_or_else(first_count, |last| last.boot_count + 1),
+        boot_count: last.map_or(first_count().max(boot_count_min + 1), |last| {
+            last.boot_count + 1
+        }),
         nonce: entropy.next_u64(),
     };
     match write(directory, incarnation) {
@@ -79,7 +87,7 @@ mod tests {
     #[test]
     fn the_boot_count_increases_even_if_the_file_is_lost() {
         let directory = tempfile::tempdir().unwrap();
-        let count = || next_incarnation(directory.path(), &SystemEntropy).unwrap();
+        let count = || next_incarnation(directory.path(), 0, &SystemEntropy).unwrap();
         let (first, second) = (count(), count());
         assert_eq!(second.boot_count, first.boot_count + 1);
         assert_ne!(second.nonce, first.nonce);
@@ -92,7 +100,7 @@ mod tests {
             );
         }
         assert_eq!(
-            next_incarnation(&directory.path().join("nowhere"), &SystemEntropy),
+            next_incarnation(&directory.path().join("nowhere"), 0, &SystemEntropy),
             None
         );
     }

@@ -157,7 +157,7 @@ async fn serve(
     let server = server.context("--listen")?.with_health_check(is_ready);
     let data_directory = directory.path().to_owned();
     if let Some(lost) = directory.replaced()? {
-        raft.spawn(delete_quarantined(node.clone(), lost, directory));
+        raft.spawn(storage::delete_quarantined(node.clone(), lost, directory));
     }
     let runner = push::runner(node.gateway(), &pipeline, configuration);
     running_sender.send_replace(Some(Running::new(node.clone(), &server, pipeline)));
@@ -215,17 +215,6 @@ fn open_data_directory(configuration: &Configuration) -> anyhow::Result<DataDire
     Ok(directory)
 }
 
-/// Waits until this node has rejoined the cluster under its new ID and replaced the old one, then
-/// deletes the quarantined data.
-async fn delete_quarantined(node: Arc<ManagedNode>, lost: NodeId, directory: DataDirectory) {
-    node.replaced(lost).await;
-    let path = directory.path().display();
-    match directory.delete_quarantined() {
-        Ok(()) => tracing::info!("rejoined the cluster and deleted the quarantined data"),
-        Err(error) => tracing::warn!(%error, "cannot delete the quarantined data in {path}"),
-    }
-}
-
 /// Opens the node's storage and starts the node on the current runtime.
 async fn start(
     configuration: Configuration,
@@ -237,10 +226,9 @@ async fn start(
     let opened = storage::open(&configuration, &entropy, &links.dialer, &progress).await?;
     let (log, store) = (opened.log.clone(), opened.store.clone());
     links.enforce_tls_requirement(&store)?;
-    let corruption = CorruptionMonitor::new(&opened.database, &configuration.data_dir);
-    if configuration.has_other_seeds() {
-        tokio::spawn(corruption.clone().run());
-    }
+    let corruption = CorruptionMonitor::new(&opened.database, &configuration);
+    tokio::spawn(corruption.clone().run());
+    tokio::spawn(storage::restart_after_quota(opened.database.clone()));
     let fatal_monitor = corruption.clone();
     let incoming = links.incoming(&configuration)?;
     let defaults = NodeOptions::new(opened.node, opened.scratch);
@@ -265,6 +253,7 @@ async fn start(
         peer_connections_max: configuration.open_files.peer_connections,
         replaces: opened.replaces,
         incarnation: opened.start,
+        lacks_bodies: opened.database.lacks_bodies(),
         shard_count: configuration.shards,
         replication_factor: configuration.replication_factor,
         time_limits: configuration.time_limits,
@@ -294,6 +283,7 @@ async fn start(
     };
     let node = ManagedNode::start(options, parts, progress).await;
     let node = node.inspect_err(|_| corruption.write_marker())?;
+    tokio::spawn(corruption.restart_for_rebuild(Arc::clone(&node)));
     if let Some(keys) = keys {
         keys.warn_if_ignored(node.gateway());
     }

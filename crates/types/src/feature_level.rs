@@ -5,7 +5,7 @@
 //! reaches that level. See `FeatureLevel` in `squorum-meta` for how the cluster's level is raised.
 
 /// The highest feature level that this build supports. Level 1 is the first release.
-pub const FEATURE_LEVEL: u32 = 13;
+pub const FEATURE_LEVEL: u32 = 14;
 
 /// A behaviour that the cluster enables when it reaches a feature level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -91,6 +91,9 @@ pub enum Feature {
     GuardedMembership,
     /// The cluster record stores the longest round trip between the members.
     MaxRoundTrip,
+    /// A message whose body is damaged becomes a stub, which the node fills from another replica.
+    /// Nodes scrub their data, and the log marks the start of each batch.
+    Repair,
 }
 
 impl Feature {
@@ -129,6 +132,7 @@ impl Feature {
             | Feature::TransferOrigin
             | Feature::GuardedMembership
             | Feature::MaxRoundTrip => 13,
+            Feature::Repair => 14,
         }
     }
 

@@ -114,6 +114,12 @@ impl MessageId {
             .finalize();
         MessageId::from_random(std::array::from_fn(|at| digest[at]))
     }
+
+    /// Returns the ID of the copy of this published message that a subscription receives. The
+    /// derivation is part of the on-disk format and must never change.
+    pub fn for_subscription(self, subscription: [u8; 16]) -> MessageId {
+        MessageId::from_random(std::array::from_fn(|at| subscription[at] ^ self.0[at]))
+    }
 }
 
 impl fmt::Display for MessageId {

@@ -9,6 +9,7 @@ import { Groups } from "./Groups";
 import { Health } from "./Health";
 import { Nodes } from "./Nodes";
 import { Placement } from "./Placement";
+import { lastScrubMs } from "./status";
 
 const RENEW_SOON_MS = 30 * 86_400_000;
 
@@ -33,8 +34,16 @@ function Certificates({ status }: { status: ClusterStatus }) {
   return <Facts items={certificates.map(fact)} />;
 }
 
+function past(ms: number | null | undefined, never: string) {
+  if (!ms) return never;
+  return (
+    <>
+      {dateTime(ms)} (<Moment ms={ms} />)
+    </>
+  );
+}
+
 function Details({ status }: { status: ClusterStatus }) {
-  const backup = status.last_backup_at_ms;
   return (
     <Facts
       items={[
@@ -47,16 +56,8 @@ function Details({ status }: { status: ClusterStatus }) {
         ["Version", status.version],
         ["Feature level", status.feature_level ?? NONE],
         ["Maximum round trip", status.max_round_trip_ms ? `${status.max_round_trip_ms} ms` : NONE],
-        [
-          "Last backup",
-          backup ? (
-            <>
-              {dateTime(backup)} (<Moment ms={backup} />)
-            </>
-          ) : (
-            "No backup has been recorded."
-          ),
-        ],
+        ["Last backup", past(status.last_backup_at_ms, "No backup has been recorded.")],
+        ["Last scrub", past(lastScrubMs(status), "No scrub has finished on every node.")],
         ...status.waiting.map((node): Fact => [`Waiting: ${node.id}`, node.address]),
       ]}
     />

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ClusterStatus, GroupStatus, NodeStatus, ReplicaStatus } from "../../api/types";
-import { nodeNotes, nodeState, replicaNotes, sortedGroups, sortedNodes } from "./status";
+import type { ClusterStatus, GroupStatus, NodeStatus, ReplicaStatus, ScrubStatus } from "../../api/types";
+import { lastScrubMs, nodeNotes, nodeState, replicaNotes, sortedGroups, sortedNodes } from "./status";
 
 const UP: Partial<NodeStatus> = {
   state: "alive",
@@ -42,6 +42,18 @@ test("the notes give the cost of a slow node, its cut links and its permit", () 
     "last seen 4s ago",
     "holds a stop permit",
   ]);
+});
+
+test("the notes give a node's damage, and the oldest pass counts as the last scrub", () => {
+  const scrubbed = (fields: Partial<ScrubStatus>) => node("1", { scrub: fields as ScrubStatus });
+  assert.deepEqual(nodeNotes(THREE, scrubbed({ damaged_messages: 1, repaired_messages: 2, percent: 0 })), [
+    "has 1 damaged message",
+    "has repaired 2 messages",
+    "scrubbing (0%)",
+  ]);
+  const last = (...times: (number | null)[]) =>
+    lastScrubMs(cluster([node("2"), ...times.map((ms) => scrubbed({ completed_at_ms: ms }))]));
+  assert.deepEqual([last(), last(7, 5), last(7, null)], [0, 5, 0]);
 });
 
 test("a replica is behind if it is not current, whatever the number of entries", () => {

@@ -1,6 +1,6 @@
 // Interprets the status of the cluster for display.
 import type { ClusterStatus, Finding, GroupStatus, NodeStatus, ReplicaStatus } from "../../api/types";
-import { capitalize, count, duration } from "../../lib/format";
+import { capitalize, count, duration, plural } from "../../lib/format";
 import type { Tone } from "../../ui/parts";
 
 export const compareNames = (a: string, b: string) => a.localeCompare(b, "en", { numeric: true });
@@ -43,13 +43,24 @@ export function nodeState({ state, membership, standing }: NodeStatus): [label: 
 
 /** Returns the details that appear below the state of a node. */
 export function nodeNotes(status: ClusterStatus, node: NodeStatus): string[] {
-  const { last_seen_ms: seen, cost_ms: cost, cut_members: cut } = node;
+  const { last_seen_ms: seen, cost_ms: cost, cut_members: cut, scrub } = node;
+  const { repaired_messages: repaired = 0, damaged_messages: damaged = 0, percent } = scrub ?? {};
   return [
     node.state !== "alive" && seen != null && `last seen ${duration(seen / 1000)} ago`,
     node.standing === "slow" && cost != null && `needs ${count(cost)} ms for a write`,
     cut.length > 0 && `cannot reach ${nodeNames(status, cut)}`,
     node.has_stop_permit && "holds a stop permit",
+    Boolean(scrub?.store_damage || scrub?.damaged_segments) && "has damaged files",
+    damaged > 0 && `has ${plural(damaged, "damaged message")}`,
+    repaired > 0 && `has repaired ${plural(repaired, "message")}`,
+    percent != null && `scrubbing (${percent}%)`,
   ].filter((note) => note !== false);
+}
+
+/** Returns the time since which every running node has completed a scrub, or 0 if there is none. */
+export function lastScrubMs(status: ClusterStatus): number {
+  const times = status.nodes.flatMap(({ scrub }) => (scrub ? [scrub.completed_at_ms ?? 0] : []));
+  return times.length > 0 ? Math.min(...times) : 0;
 }
 
 /** Describes the replicas that are not current voters. Under load, even a current replica trails a little. */

@@ -70,6 +70,9 @@ pub struct ChunkList {
     /// The number of log entries that the responding node has applied in all groups. Its rate of
     /// increase shows how busy the cluster is.
     pub applied_entries: u64,
+    /// Whether the chunks lack a message body that a new snapshot would not lack.
+    #[serde(default)]
+    pub is_outdated: bool,
 }
 
 /// A chunk of rows.
@@ -85,4 +88,7 @@ pub struct ListedChunk {
     pub table: u32,
     /// Number of messages among the rows.
     pub messages: u32,
+    /// Number of messages whose bodies are damaged, and are missing from the chunk.
+    #[serde(default)]
+    pub stubs: u32,
 }

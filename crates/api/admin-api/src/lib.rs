@@ -20,6 +20,7 @@ pub mod rebalance;
 pub mod recovery;
 mod renamed;
 pub mod restore;
+pub mod scrub;
 pub mod session;
 pub mod status;
 #[cfg(test)]

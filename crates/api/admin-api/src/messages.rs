@@ -38,6 +38,10 @@ pub struct UndecryptableMessage {
     pub message_id: Option<String>,
     /// The reason that decryption failed.
     pub reason: String,
+    /// The position by which the message can be selected for an action. Null if the node runs an
+    /// older version.
+    #[serde(default)]
+    pub position: Option<String>,
 }
 
 /// A message, with the same field names as in a `ReceiveMessage` response.

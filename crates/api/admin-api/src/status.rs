@@ -4,8 +4,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 pub use squorum_status::{
     ClusterHealth, ClusterStatus, Finding, FindingKind, GroupCondition, GroupStatus,
-    MembershipStatus, NodeState, NodeStatus, PlacementStatus, ReplicaStatus, Severity, Standing,
-    WaitingNode,
+    MembershipStatus, NodeState, NodeStatus, PlacementStatus, ReplicaStatus, ScrubStatus, Severity,
+    Standing, WaitingNode,
 };
 
 /// The response to `GET /status`.

@@ -14,6 +14,7 @@ mod kms_keys;
 mod members;
 mod placement;
 mod recovery;
+mod scrub;
 mod stop;
 mod upgrade;
 
@@ -30,6 +31,7 @@ pub use self::kms_keys::{KmsKeyUse, MessageScan, NeededKmsKeys};
 pub use self::members::{AdministrationError, FewerReplicas};
 pub use self::placement::{Assumptions, PlacementError, RebalanceForecast};
 pub use self::recovery::RecoveryError;
+pub use self::scrub::ScrubOverview;
 pub use self::stop::{Shortcoming, StopAnswer, StopDecision, StopMode};
 pub use self::upgrade::UpgradeError;
 

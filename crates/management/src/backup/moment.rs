@@ -68,6 +68,8 @@ pub struct ChunkPage {
     pub chunks: Vec<(Bytes, ChunkReference)>,
     /// The start of the next page, or `None` if this is the last one.
     pub next: Option<Bytes>,
+    /// Whether the chunks contain a stub that a later moment would not have.
+    pub is_outdated: bool,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -257,7 +259,7 @@ impl Backups {
 
     pub async fn list_chunks(&self, place: ChunkPlace) -> Result<ChunkPage, BackupError> {
         let (node, request) = (place.node, ChunksRequest::from(place));
-        let local = self.snapshots.list_chunks(request.clone());
+        let local = self.snapshots.list_chunks(&self.gateway, request.clone());
         let rpc = |mut client: Client| async move { client.list_chunks(request).await };
         let response = self
             .call(node, Lane::Snapshot, RPC_TIMEOUT, local, rpc)
@@ -268,6 +270,7 @@ impl Backups {
         Ok(ChunkPage {
             chunks: chunks.collect(),
             next: response.next,
+            is_outdated: response.is_outdated,
         })
     }
 

@@ -8,6 +8,8 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use squorum_backup::chunk::{self, Piece};
 use squorum_consensus::ApplyOn;
+use squorum_node::Gateway;
+use squorum_node::repair::Verdict;
 use squorum_proto::gateway::{ChunksRequest, ListChunksResponse, ListedChunk, ReadChunkResponse};
 use squorum_store::{StoreError, View};
 use squorum_types::GroupId;
@@ -128,23 +130,32 @@ impl HeldSnapshots {
         self.held.lock().retain(|held| held.id != id);
     }
 
-    pub(crate) async fn list_chunks(&self, request: ChunksRequest) -> ListChunksResponse {
+    /// Lists a page of chunks, and tries to repair the stubs in them. The snapshot keeps its stubs,
+    /// so a repair only benefits the next one.
+    pub(crate) async fn list_chunks(
+        &self,
+        gateway: &Gateway,
+        request: ChunksRequest,
+    ) -> ListChunksResponse {
         let listed = self.read(request, |read, group, start| {
-            let (mut chunks, mut next) = (Vec::new(), Some(start));
-            while let Some(start) = next.take_if(|_| chunks.len() < PAGE_CHUNKS)
+            let (mut chunks, mut stubs, mut next) = (Vec::new(), Vec::new(), Some(start));
+            while let Some(start) = next.take_if(|_| chunks.len() < PAGE_CHUNKS && stubs.is_empty())
                 && let Some((piece, following)) = read(group, &start)?
             {
                 let (reference, start) = (Some(piece.reference()), piece.start);
                 chunks.push(ListedChunk { reference, start });
-                next = Some(following);
+                (stubs, next) = (piece.stubs, Some(following));
             }
-            Ok((chunks, next))
+            Ok((chunks, stubs, next))
         });
-        let ((chunks, next), failure) = or_failure(listed.await);
+        let ((chunks, stubs, next), failure) = or_failure(listed.await);
+        let verdicts = gateway.repair(&stubs).await.unwrap_or_default();
+        let is_needed = |it: &Verdict| matches!(it, Verdict::Lost | Verdict::Unanswered);
         ListChunksResponse {
             chunks,
             next,
             failure,
+            is_outdated: !verdicts.iter().all(is_needed),
         }
     }
 
@@ -175,7 +186,10 @@ impl HeldSnapshots {
         let result = self
             .apply_on
             .run(move || work(&*read, group, request.start));
-        result.await.map_err(|error| error.to_string())
+        result.await.map_err(|error| match error.is_damage() {
+            true => format!("{}: {error}", squorum_backup::DAMAGED_REPLICA),
+            false => error.to_string(),
+        })
     }
 }
 

@@ -42,6 +42,7 @@ impl Observer {
             messages: message_totals(&gateway.groups.shards),
             discards: *gateway.activity.metrics.discards.lock(),
             encryption: self.observe_encryption(),
+            scrub: gateway.scrub_report(0),
             queues: self.queues_by_name(),
             push: self.observe_push(),
         }

@@ -2,7 +2,7 @@ use bytes::Bytes;
 use prost::Message;
 use squorum_encryption::AccountKey;
 use squorum_proto::queue::{self as proto, EncryptedContent};
-use squorum_queue::StoredMessage;
+use squorum_queue::{StoredMessage, visible_id};
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{MessageEnvelope, MessageId, Timestamp};
 use thiserror::Error;
@@ -26,6 +26,9 @@ pub enum DecryptError {
     /// message.
     #[error(transparent)]
     KeyUnavailable(#[from] ServiceError),
+    /// The replica has only a stub. The body may still be repaired from another replica.
+    #[error("the body of the message is damaged on disk")]
+    Damaged,
     /// The message is corrupt and cannot be recovered.
     #[error("could not decrypt message {0}: it was corrupted on disk or in transit")]
     Corrupt(MessageId),
@@ -99,17 +102,15 @@ impl Encryptor {
 /// Returns the client-visible message ID and the message group ID. No key is needed, because
 /// neither field is encrypted.
 pub fn id_and_group(stored: &StoredMessage) -> Option<(MessageId, String)> {
-    let (envelope, labels) = decode(stored).ok()?;
-    Some((labels.message_id(envelope.id)?, envelope.group_id))
+    let fields = stored.fields()?;
+    Some((visible_id(&fields)?, fields.group_id))
 }
 
 /// Returns the client-visible message ID and send time. No key is needed.
 pub fn id_and_sent_at(stored: &StoredMessage) -> Option<(MessageId, Timestamp)> {
-    let (envelope, labels) = decode(stored).ok()?;
-    Some((
-        labels.message_id(envelope.id)?,
-        labels.sent_at(stored.sent_at),
-    ))
+    let mut fields = stored.fields()?;
+    let id = visible_id(&fields)?;
+    Some((id, Labels::take(&mut fields).sent_at(stored.sent_at)))
 }
 
 /// Returns `true` if the stored envelope contains the body exactly as consumers see it. This is not
@@ -128,6 +129,9 @@ pub(crate) fn kms_data_key_of(envelope: Bytes) -> Option<String> {
 }
 
 fn decode(stored: &StoredMessage) -> Result<(MessageEnvelope, Labels), DecryptError> {
+    if stored.is_stub() {
+        return Err(DecryptError::Damaged);
+    }
     let mut envelope = proto::MessageEnvelope::decode(stored.envelope.clone()).ok();
     let labels = envelope.as_mut().map(Labels::take).unwrap_or_default();
     let envelope = envelope.and_then(|envelope| MessageEnvelope::try_from(envelope).ok());

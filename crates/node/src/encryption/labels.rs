@@ -3,7 +3,7 @@
 
 use squorum_proto::queue::id_change::Kind;
 use squorum_proto::queue::{self as proto, Addressee, IdChange};
-use squorum_topics::{SubscriptionId, notification};
+use squorum_topics::notification;
 use squorum_types::service::QueueInfo;
 use squorum_types::{MessageEnvelope, MessageId, Timestamp};
 
@@ -18,24 +18,6 @@ impl Labels {
         Labels {
             addressee: envelope.addressee.take(),
             id_changes: std::mem::take(&mut envelope.id_changes),
-        }
-    }
-
-    /// Returns the message ID that consumers will see, without decrypting the message. This is the
-    /// same ID that [`apply`](Self::apply) assigns.
-    pub(super) fn message_id(&self, stored: MessageId) -> Option<MessageId> {
-        let mut newest_first = self.id_changes.iter().rev();
-        let moved = newest_first.find_map(|change| match &change.kind {
-            Some(Kind::MessageId(id)) => Some(id),
-            _ => None,
-        });
-        match (moved, &self.addressee) {
-            (Some(id), _) => Some(MessageId(id.as_ref().try_into().ok()?)),
-            (None, Some(addressee)) => {
-                let subscription = addressee.subscription.as_ref().try_into().ok()?;
-                Some(SubscriptionId(subscription).message_id_for(stored))
-            }
-            (None, None) => Some(stored),
         }
     }
 

@@ -10,6 +10,7 @@ use bytes::Bytes;
 use squorum_cluster::{ClusterView, MembershipWatch};
 use squorum_consensus::ApplyOn;
 use squorum_identities::{Access, Credential, CredentialError, Identities, ObservedDenials};
+use squorum_log::Log;
 use squorum_meta::ClusterId;
 use squorum_records::{Change, ChangeError, RecordError, RecordKey, Records};
 use squorum_store::StateStore;
@@ -27,6 +28,7 @@ use crate::metrics::NodeMetrics;
 use crate::proposals::{LeaderClient, MetaHandle};
 use crate::quotas::{AccountQuotas, QuotaObservation};
 use crate::records::RecordStore;
+use crate::repair::Damage;
 use crate::shards::{Shards, WorkDriver};
 use crate::traffic::Traffic;
 
@@ -41,6 +43,7 @@ pub struct Gateway {
     pub encryptor: Encryptor,
     pub cluster_keys: Arc<ClusterKeys>,
     pub disks: Arc<DiskAdmission>,
+    pub damage: Arc<Damage>,
     pub quotas: Arc<AccountQuotas>,
     pub limits: Limits,
     pub(crate) dispatch: Dispatch,
@@ -62,13 +65,14 @@ pub struct ClusterContext {
     pub leaders: LeaderClient,
 }
 
-/// This node's replicas of the Raft groups, and the state store that they share.
+/// This node's replicas of the Raft groups, and the state store and log that they share.
 pub struct LocalGroups {
     pub meta: MetaHandle,
     pub shards: Shards,
     /// Propagates changes to a queue from the metadata group to the shards.
     pub(crate) work: WorkDriver,
     pub store: StateStore,
+    pub(crate) log: Log,
     /// The thread on which blocking reads of the store run.
     pub apply_on: ApplyOn,
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures::stream::BoxStream;
 use prost::Message;
+use squorum_peer::caller;
 use squorum_proto::gateway::gateway_server::Gateway as GatewayRpc;
 use squorum_proto::gateway::{
     ConfirmMetaRequest, ConfirmMetaResponse, CountRequest, CountResponse, ProposeMetaRequest,
@@ -162,6 +163,28 @@ impl LeaderService {
         let (request, gateway) = (request.into_inner(), self.gateway()?);
         Ok(Response::new(gateway.read_local_replicas(request).await))
     }
+
+    async fn serve_fetch_bodies(
+        &self,
+        request: Request<proto::FetchBodiesRequest>,
+    ) -> Result<Response<proto::FetchBodiesResponse>, Status> {
+        let request = request.into_inner();
+        let shard = decode_shard(request.shard).map_err(|_| malformed("shard"))?;
+        let response = self.gateway()?.read_bodies(shard, request.bodies).await;
+        let response = response.map_err(|error| Status::unavailable(error.to_string()))?;
+        Ok(Response::new(response))
+    }
+
+    async fn serve_offer_replica(
+        &self,
+        request: Request<proto::OfferReplicaRequest>,
+    ) -> Result<Response<proto::OfferReplicaResponse>, Status> {
+        let source = caller(&request).ok_or(malformed("caller"))?;
+        let shard = decode_shard(request.get_ref().shard).map_err(|_| malformed("shard"))?;
+        let is_done = self.gateway()?.accept_offer(source, shard).await;
+        let is_done = is_done.map_err(|error| Status::unavailable(error.to_string()))?;
+        Ok(Response::new(proto::OfferReplicaResponse { is_done }))
+    }
 }
 
 /// Implements the gRPC service by listing the method that serves each RPC.
@@ -212,6 +235,8 @@ route! {
         propose_meta(ProposeMetaRequest) -> ProposeMetaResponse => serve_propose_meta;
         confirm_meta(ConfirmMetaRequest) -> ConfirmMetaResponse => serve_confirm_meta;
         read_replicas(proto::ReadReplicasRequest) -> proto::ReadReplicasResponse => serve_read_replicas;
+        fetch_bodies(proto::FetchBodiesRequest) -> proto::FetchBodiesResponse => serve_fetch_bodies;
+        offer_replica(proto::OfferReplicaRequest) -> proto::OfferReplicaResponse => serve_offer_replica;
     }
     management {
         inspect_survivor(InspectSurvivorRequest) -> SurvivorState;
@@ -229,6 +254,7 @@ route! {
         read_chunk(ChunksRequest) -> ReadChunkResponse;
         release_snapshot(ReleaseSnapshotRequest) -> ReleaseSnapshotResponse;
         read_refusals(ReadRefusalsRequest) -> ReadRefusalsResponse;
+        read_damage(ReadDamageRequest) -> ReadDamageResponse;
     }
 }
 

@@ -21,6 +21,7 @@ mod parts;
 mod readiness;
 mod recent_outcomes;
 mod shard_state;
+mod storage_formats;
 mod stored_level;
 
 pub(crate) use self::arrivals::Arrivals;
@@ -37,4 +38,5 @@ pub use self::readiness::{ReadinessIndex, ReadinessTotals};
 pub(crate) use self::readiness::{ReceivePermit, Waiter, Wakeup};
 pub(crate) use self::recent_outcomes::RecentOutcomes;
 pub(crate) use self::shard_state::{Outcomes, ShardState};
+pub(crate) use self::storage_formats::StorageFormats;
 pub(crate) use self::stored_level::StoredLevel;

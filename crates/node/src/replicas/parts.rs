@@ -14,8 +14,11 @@ use squorum_store::StateStore;
 use squorum_types::{Entropy, GroupId, NodeId};
 use tokio::sync::watch;
 
+use super::StorageFormats;
 use crate::metrics::NodeMetrics;
+use crate::operations::WeakGateway;
 use crate::quotas::AccountQuotas;
+use crate::repair::{Damage, IncomingStubs};
 use crate::restore_fence::RestoreFence;
 
 #[derive(Clone)]
@@ -39,6 +42,9 @@ pub(crate) struct GroupParts {
     pub(crate) routing: watch::Sender<()>,
     pub(crate) metrics: Arc<NodeMetrics>,
     pub(crate) quotas: Arc<AccountQuotas>,
+    pub(crate) damage: Arc<Damage>,
+    pub(crate) formats: StorageFormats,
+    pub(crate) gateway: WeakGateway,
 }
 
 impl GroupParts {
@@ -47,7 +53,15 @@ impl GroupParts {
         group: GroupId,
         state: R,
     ) -> Result<Group<R::Outcome>, StartError> {
+        let repair = group.shard().map(|_| IncomingStubs {
+            store: self.store.clone(),
+            damage: Arc::clone(&self.damage),
+            formats: self.formats.clone(),
+            gateway: self.gateway.clone(),
+            keys: Default::default(),
+        });
         let options = GroupOptions {
+            repair: repair.map(|it| Arc::new(it) as _),
             timings: self.timings,
             apply_on: self.apply_on,
             log_bytes_kept: self.log_bytes_kept,

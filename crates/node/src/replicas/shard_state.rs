@@ -11,17 +11,19 @@ use squorum_queue::{
     CommandOutcome, Discards, Limits, PartitionStatus, Shard, ShardApplyResult,
     read_scheduled_message_statuses, read_statuses,
 };
-use squorum_store::{Overlay, StateStore, StoreError, View};
+use squorum_store::{Key, Overlay, StateStore, StoreError, View};
 use squorum_types::{Feature, PartitionId, ShardId, Timestamp};
 use tokio::sync::watch;
 
+use super::GroupParts;
 use super::arrivals::Arrivals;
 use super::digests::Digests;
 use super::incidents::Incidents;
 use super::load::LoadMeter;
 use super::readiness::ReadinessIndex;
 use crate::metrics::NodeMetrics;
-use crate::quotas::{AccountQuotas, Meter};
+use crate::quotas::Meter;
+use crate::repair::Damage;
 
 /// The outcomes of the commands in an entry, in the same order as the commands.
 pub(crate) type Outcomes = Vec<CommandOutcome>;
@@ -44,6 +46,9 @@ pub(crate) struct ShardState {
     incidents: Incidents,
     load: LoadMeter,
     feature_level: watch::Sender<u32>,
+    damage: Arc<Damage>,
+    /// The stubs that the entries since the last commit have met.
+    stubs: Vec<Key>,
     /// The partition status changes that result from entries that have been applied but not yet
     /// committed to the state store.
     statuses: Vec<(PartitionId, Option<PartitionStatus>)>,
@@ -54,16 +59,17 @@ pub(crate) struct ShardState {
 
 impl ShardState {
     pub(crate) fn open(
-        store: &StateStore,
+        parts: &GroupParts,
         id: ShardId,
-        limits: Limits,
         readiness: ReadinessIndex,
         digests: Digests,
         log_clock: LogClock,
-        metrics: Arc<NodeMetrics>,
     ) -> Result<ShardState, StoreError> {
+        let (store, limits) = (&parts.store, parts.limits.clone());
         let shard = Shard::open(store, id, limits.clone())?;
         publish_stored(store, id, &shard, &readiness)?;
+        let stored_bytes = parts.quotas.stored_bytes.as_ref();
+        let meter = stored_bytes.map(|it| Meter::start(it, store, id));
         Ok(ShardState {
             transfers: watch::Sender::new(shard.pending_transfers()),
             arrivals: Arrivals::default(),
@@ -76,23 +82,13 @@ impl ShardState {
             readiness,
             digests,
             log_clock,
-            metrics,
-            meter: None,
+            metrics: Arc::clone(&parts.metrics),
+            meter: meter.transpose()?,
+            damage: Arc::clone(&parts.damage),
+            stubs: Vec::new(),
             statuses: Vec::new(),
             replaced: None,
         })
-    }
-
-    /// Starts tracking the size of the shard's messages if a storage quota is configured.
-    pub(crate) fn metered(
-        mut self,
-        store: &StateStore,
-        quotas: &AccountQuotas,
-    ) -> Result<ShardState, StoreError> {
-        if let Some(stored) = &quotas.stored_bytes {
-            self.meter = Some(Meter::start(stored, store, self.id)?);
-        }
-        Ok(self)
     }
 
     pub(crate) fn watch_transfers(&self) -> watch::Receiver<u64> {
@@ -179,6 +175,7 @@ impl ReplicatedState for ShardState {
             statuses,
             discards,
             expired,
+            stubs,
             is_replaced,
             ..
         } = self.shard.apply(txn, &entry, wants_outcome)?;
@@ -208,6 +205,7 @@ impl ReplicatedState for ShardState {
         self.incidents.record_expiries(&expired, Timestamp(wall));
         self.incidents.record_deliveries(&outcomes);
         self.statuses.extend(statuses);
+        self.stubs.extend(stubs);
         self.metrics.commands_applied.add(outcomes.len() as u64);
         let digest = self.shard.digest();
         self.digests.applied(DigestAt { index, digest });
@@ -223,6 +221,9 @@ impl ReplicatedState for ShardState {
     fn committed(&mut self, index: u64) {
         let digest = self.shard.digest();
         self.digests.committed(DigestAt { index, digest });
+        for key in self.stubs.drain(..) {
+            self.damage.add_stub(key.into());
+        }
         if let Some(statuses) = self.replaced.take() {
             // Update the log clock first, so that the new timers are not compared with the old one.
             self.publish_state();

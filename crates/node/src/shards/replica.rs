@@ -48,15 +48,12 @@ impl Replica {
         let (readiness, digests) = (ReadinessIndex::default(), Digests::default());
         let log_clock = LogClock::new(parts.clocks.clone());
         let state = ShardState::open(
-            &parts.store,
+            parts,
             shard.id,
-            parts.limits.clone(),
             readiness.clone(),
             digests.clone(),
             log_clock.clone(),
-            Arc::clone(&parts.metrics),
-        )?
-        .metered(&parts.store, &parts.quotas)?;
+        )?;
         let (transfers, feature_level) = (state.watch_transfers(), state.watch_feature_level());
         let (arrivals, incidents, load) = (state.arrivals(), state.incidents(), state.load());
         let group = parts

@@ -48,6 +48,10 @@ pub(super) async fn start_groups(
     finish_deletions(&parts.log, &parts.store, &parts.scratch)?;
     free_space_before_start(parts, record)?;
     let meta = MetaHandle::start(parts, &leaders).await?;
+    // The shards write bodies to files while they replay their logs.
+    parts
+        .formats
+        .enable(meta.stored_level.get().max(record.feature_level));
     let bootstraps = is_bootstrap_node(record, parts.node);
     if bootstraps {
         initialize_group(&meta.group, record).await?;

@@ -35,7 +35,8 @@ use crate::operations::{Management, StartingMeta, WeakGateway};
 use crate::options::NodeOptions;
 use crate::proposals::LeaderClient;
 use crate::quotas::AccountQuotas;
-use crate::replicas::GroupParts;
+use crate::repair::Damage;
+use crate::replicas::{GroupParts, StorageFormats};
 use crate::restore_fence::RestoreFence;
 use crate::workers::bootstrap_shard_levels;
 
@@ -112,6 +113,7 @@ struct Starting {
     incarnations: Incarnations,
     peers: Peers,
     transport: Arc<RaftTransport>,
+    damage: Arc<Damage>,
     started: WeakGateway,
     starting_meta: StartingMeta,
     management: Arc<dyn Management>,
@@ -143,6 +145,9 @@ impl Starting {
             fence: RestoreFence::default(),
             metrics: Arc::default(),
             quotas: Arc::new(AccountQuotas::new(options.quotas.clone())),
+            damage: Arc::clone(&self.damage),
+            formats: StorageFormats::new(self.store.clone(), self.log.clone()),
+            gateway: self.started.clone(),
         }
     }
 

@@ -11,7 +11,7 @@ use squorum_encryption::MasterKeyRing;
 use squorum_functions::PushSettings;
 use squorum_log::LogId;
 use squorum_peer::PeerTls;
-use squorum_proto::cluster::{EncryptionReport, ShardLoad, ShardSize, SpaceReport};
+use squorum_proto::cluster::{EncryptionReport, ScrubReport, ShardLoad, ShardSize, SpaceReport};
 use squorum_proto::push::PushReport;
 use squorum_store::Store;
 use squorum_types::{Feature, GroupId, NodeId};
@@ -20,6 +20,9 @@ use crate::KmsOptions;
 use crate::operations::WeakGateway;
 use crate::replicas::Digests;
 use crate::workers::uses_tls_with_all_members;
+
+/// Maximum number of damaged messages that gossip names.
+const DAMAGED_MESSAGES_MAX: usize = 10;
 
 pub(super) struct Reports {
     pub(super) started: WeakGateway,
@@ -152,6 +155,10 @@ impl ReportSource for Reports {
                 ..PushReport::default()
             },
         })
+    }
+
+    fn scrub(&self) -> Option<ScrubReport> {
+        self.started.get()?.scrub_report(DAMAGED_MESSAGES_MAX)
     }
 
     fn uses_peer_tls(&self) -> bool {

@@ -18,6 +18,7 @@ use crate::error::NodeError;
 use crate::node::NodeParts;
 use crate::operations::{LeaderService, Management, StartingMeta, WeakGateway};
 use crate::options::NodeOptions;
+use crate::repair::Damage;
 use crate::workers::DiskManager;
 
 impl Starting {
@@ -29,6 +30,7 @@ impl Starting {
     ) -> Result<Starting, NodeError> {
         let node = options.node;
         let record = load_verified_record(&parts.store, node, &parts.log.groups())?;
+        let damage = Arc::new(Damage::open(&parts.store, options.lacks_bodies)?);
         let seeds = Seeds::new(&options.seeds);
         let address = Some(options.advertise.clone()).filter(|_| !options.seeds.is_empty());
         let introducer = Introducer::new(introduction(&options, address.clone(), record));
@@ -84,6 +86,7 @@ impl Starting {
             incarnations,
             peers,
             transport,
+            damage,
             started,
             starting_meta,
             management,

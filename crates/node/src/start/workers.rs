@@ -8,6 +8,7 @@ use tokio::task::JoinSet;
 
 use crate::operations::{Gateway, Management, WeakGateway};
 use crate::options::NodeOptions;
+use crate::repair::{Repairer, Scrubber};
 use crate::replicas::GroupParts;
 use crate::workers::{
     Checkpointer, Confirmer, Controller, KeyRewrapper, KeyUseRecorder, KmsKeyManager,
@@ -43,6 +44,7 @@ impl Workers<'_> {
             shards: shards.clone(),
             members: self.members.clone(),
             store: self.parts.store.clone(),
+            formats: self.parts.formats.clone(),
             transport: Arc::clone(&self.parts.transport),
             supported: self.options.feature_level,
             apply_on: self.parts.apply_on,
@@ -67,6 +69,7 @@ impl Workers<'_> {
         self.spawn_security_workers(shutdown, tasks);
         self.spawn_placement_workers(shutdown, tasks);
         self.spawn_shard_workers(shutdown, tasks);
+        self.spawn_repair_workers(shutdown, tasks);
         let checkpointer = Checkpointer {
             options: self.options.checkpoint,
             apply_on: self.parts.apply_on,
@@ -78,6 +81,19 @@ impl Workers<'_> {
             disks: Arc::clone(&self.gateway.disks),
         };
         tasks.spawn(checkpointer.run(shutdown.clone()));
+    }
+
+    fn spawn_repair_workers(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
+        let scrubber = Scrubber {
+            gateway: self.started.clone(),
+            members: self.members.clone(),
+        };
+        tasks.spawn(scrubber.run(shutdown.clone()));
+        let repairer = Repairer {
+            gateway: self.started.clone(),
+            damage: Arc::clone(&self.parts.damage),
+        };
+        tasks.spawn(repairer.run(shutdown.clone()));
     }
 
     fn spawn_leadership_workers(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
@@ -97,6 +113,7 @@ impl Workers<'_> {
                 meta: RaftGroup::clone(&meta.group),
                 shards: shards.clone(),
                 draining: self.gateway.dispatch.draining.subscribe(),
+                damage: Arc::clone(&self.parts.damage),
             },
         };
         tasks.spawn(balancer.run(shutdown.clone()));

@@ -1,5 +1,7 @@
 //! Gives the leadership balancer access to the Raft groups that this node leads.
 
+use std::sync::Arc;
+
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use squorum_cluster::{Leaderships, LedGroup};
@@ -7,6 +9,7 @@ use squorum_consensus::{RaftGroup, TransferError};
 use squorum_meta::plan::Transfer;
 use tokio::sync::watch;
 
+use crate::repair::Damage;
 use crate::shards::Shards;
 
 /// The Raft groups of this node.
@@ -16,6 +19,7 @@ pub(crate) struct NodeLeaderships {
     /// Whether the node is shutting down. In that case it transfers all of its leaderships itself,
     /// and the balancer is not involved.
     pub(crate) draining: watch::Receiver<bool>,
+    pub(crate) damage: Arc<Damage>,
 }
 
 impl Leaderships for NodeLeaderships {
@@ -29,6 +33,10 @@ impl Leaderships for NodeLeaderships {
             .into_iter()
             .filter_map(|shard| led(&shard.group));
         led(&self.meta).into_iter().chain(shards).collect()
+    }
+
+    fn has_store_damage(&self) -> bool {
+        self.damage.store_damage().is_some()
     }
 
     fn transfer(&self, transfer: Transfer) -> BoxFuture<'_, Result<(), TransferError>> {

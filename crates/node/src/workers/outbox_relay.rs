@@ -17,15 +17,18 @@ use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{
     AcceptTransfers, Drop as DropQueue, RejectionReason, Transfer, Transferred, TruncateOutbox,
 };
-use squorum_queue::{read_outbox, read_outbox_targets, targets_of};
+use squorum_queue::{outbox_key, read_outbox, read_outbox_targets, targets_of};
 use squorum_store::StateStore;
+use squorum_store::stub::is_stub;
 use squorum_types::service::ServiceError;
 use squorum_types::{GroupId, QueueId, ShardId};
 use tokio::time::timeout;
 
 use crate::disk_admission::DiskAdmission;
 use crate::error::{failed_read, unavailable};
+use crate::operations::WeakGateway;
 use crate::proposals::MetaHandle;
+use crate::repair::Verdict;
 use crate::requests::{OperationError, unexpected};
 use crate::shards::WorkDriver;
 use crate::shards::{Replica, Shards};
@@ -50,6 +53,7 @@ pub(crate) struct OutboxRelay {
     pub(crate) work: WorkDriver,
     pub(crate) disks: Arc<DiskAdmission>,
     pub(crate) traffic: Arc<Traffic>,
+    pub(crate) gateway: WeakGateway,
 }
 
 impl OutboxRelay {
@@ -111,6 +115,7 @@ impl OutboxRelay {
             return Ok(());
         };
         loop {
+            self.withhold_repairable(target, &mut transfers).await?;
             let dead_letters = count_dead_letters(&transfers);
             let are_fan_out_batches = transfers
                 .iter()
@@ -137,6 +142,32 @@ impl OutboxRelay {
             self.propose(self.own.id, truncate).await?;
             self.record_dead_letters(dead_letters);
             return Ok(());
+        }
+    }
+
+    /// Ends the batch before the first stub whose body may still exist. Its delivery would make the
+    /// other replicas delete their copies.
+    async fn withhold_repairable(
+        &self,
+        target: ShardId,
+        transfers: &mut Vec<Transfer>,
+    ) -> Result<(), ServiceError> {
+        let has_stub = |it: &&Transfer| it.message.iter().any(|it| is_stub(&it.envelope));
+        let numbers = Vec::from_iter(transfers.iter().filter(has_stub).map(|it| it.number));
+        if numbers.is_empty() {
+            return Ok(());
+        }
+        let key = |number: &u64| outbox_key(&self.store, self.own.id, target, *number);
+        let keys: Result<Vec<_>, _> = numbers.iter().map(key).collect();
+        let gateway = self.gateway.get().ok_or(unavailable("node is starting"))?;
+        let verdicts = gateway.repair(&keys.map_err(failed_read)?).await;
+        let mut verdicts = numbers.into_iter().zip(verdicts.map_err(failed_read)?);
+        if let Some((first, _)) = verdicts.find(|(_, verdict)| *verdict != Verdict::Lost) {
+            transfers.retain(|transfer| transfer.number < first);
+        }
+        match transfers.is_empty() {
+            true => Err(unavailable("a damaged message is being repaired")),
+            false => Ok(()),
         }
     }
 

@@ -92,6 +92,10 @@ impl ReplicaManager {
         }
         for (id, settled_index) in deletions.clone() {
             let group = GroupId::for_shard(id);
+            // A shard that has been given back cannot wait, because its new replica has to start.
+            if !known.holds(self.parts.node, group) && self.is_needed(id, shutdown).await {
+                continue;
+            }
             match self.parts.delete_replica(group, settled_index).await {
                 Ok(()) => {
                     tracing::info!(%group, "deleted a replica that has moved to another node");
@@ -103,6 +107,18 @@ impl ReplicaManager {
             }
         }
         Ok(())
+    }
+
+    /// Returns `true` if a stopped replica may have the last intact copy of a message.
+    async fn is_needed(&self, shard: ShardId, shutdown: &mut watch::Receiver<bool>) -> bool {
+        let Some(gateway) = self.parts.gateway.get() else {
+            return true;
+        };
+        tokio::select! {
+            biased;
+            () = stopped(shutdown) => true,
+            is_done = gateway.offer_replica(shard) => !is_done,
+        }
     }
 
     async fn start(&self, shard: &ShardHandle) -> Result<(), NodeError> {
@@ -198,6 +214,7 @@ impl ReplicaManager {
             work: self.work.clone(),
             disks: Arc::clone(&self.disks),
             traffic: Arc::clone(&self.traffic),
+            gateway: self.parts.gateway.clone(),
         };
         replica.spawn(relay.run());
     }

@@ -1,8 +1,10 @@
 //! Checks at startup that the cluster record, the write-ahead log and the state store are all
 //! present and consistent with each other.
 
+use squorum_consensus::applied_in;
+use squorum_log::Log;
 use squorum_meta::{Member, Placement, read};
-use squorum_store::Store;
+use squorum_store::{Store, StoreError};
 use squorum_types::{GroupId, NodeId, TimeLimits};
 
 use super::error::BootstrapError;
@@ -26,6 +28,25 @@ pub fn load_verified_record<S: Store>(
     let stored_groups = read_stored_groups(store)?;
     check(record.as_ref(), node, known_groups, stored_groups)?;
     Ok(record)
+}
+
+/// Fails if the log proves that the state store has lost rows that it had flushed.
+///
+/// RocksDB opens a store with a truncated manifest at an earlier state, without an error.
+pub fn check_store_covers_log<S: Store>(store: &S, log: &Log) -> Result<(), StoreError> {
+    let lost = |what: &str| Err(StoreError::Corruption(format!("it has lost {what}")));
+    if !log.groups().is_empty() && read_record(store)?.is_none() {
+        return lost("the record of the cluster");
+    }
+    for group in log.live_groups() {
+        let applied = applied_in(store, group)?.map(|id| id.index);
+        if applied < log.state(group).purged.map(|id| id.index) {
+            return lost(&format!(
+                "entries of {group} that the log has already purged"
+            ));
+        }
+    }
+    Ok(())
 }
 
 fn create_single_node_record<S: Store>(

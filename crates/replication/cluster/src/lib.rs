@@ -23,6 +23,7 @@ mod gossip;
 mod histories;
 mod incarnations;
 mod joining_nodes;
+mod local_row;
 mod log_clock;
 mod members;
 mod membership;
@@ -43,7 +44,7 @@ pub use self::assessment::FitnessMonitor;
 pub use self::balancer::{Balancer, Leaderships, LedGroup};
 pub use self::bootstrap::{Bootstrap, Introducer, Introduction};
 pub use self::clocks::ClusterClock;
-pub use self::consistency::load_verified_record;
+pub use self::consistency::{check_store_covers_log, load_verified_record};
 pub use self::disk::{Disk, DiskSpace, FileSystemDisk};
 pub use self::error::BootstrapError;
 pub use self::fitness::{Cost, Fitness};
@@ -51,6 +52,7 @@ pub use self::gossip::Gossip;
 pub use self::histories::Histories;
 pub use self::incarnations::{Incarnations, NotesWriter};
 pub use self::joining_nodes::JoiningNode;
+pub use self::local_row::LocalRow;
 pub use self::log_clock::{LogClock, Stamp};
 pub use self::members::ClusterPeers;
 pub use self::membership::{MembershipSender, MembershipUpdater, MembershipWatch};
@@ -63,8 +65,8 @@ pub use self::shutdown::stopped;
 pub use self::status::{
     ClusterHealth, ClusterStatus, FeatureLevels, Finding, FindingKind, GroupCondition, GroupStatus,
     MembershipStatus, NodeNames, NodeState, NodeStatus, PlacementStatus, ReplicaStatus, Severity,
-    Standing, StatusInput, WaitingNode, cluster_status, exceeded_round_trip, merge_drops,
-    status_during_startup,
+    Standing, StatusInput, WaitingNode, cluster_status, exceeded_round_trip,
+    merge_damaged_messages, merge_drops, scrub_status, status_during_startup,
 };
 pub use self::stored_groups::StoredGroupsWriter;
 pub use self::stragglers::{Straggler, all_have_stored, straggler};

@@ -20,8 +20,6 @@ const RECORD: u8 = 1;
 /// Identifies the row that stores each peer's incarnation and the log entries that the peer has
 /// acknowledged.
 pub(super) const NOTES: u8 = 2;
-/// Identifies the row that lists the groups that have been in this node's log.
-pub(super) const STORED_GROUPS: u8 = 3;
 
 /// The progress of cluster bootstrap, as known to this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

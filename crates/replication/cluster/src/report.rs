@@ -66,6 +66,8 @@ pub struct NodeReport {
     pub shard_sizes: Vec<proto::ShardSize>,
     /// The state of the node's outgoing calls. `None` if the node runs an older version.
     pub push: Option<PushReport>,
+    /// `None` if the cluster is below feature level 14.
+    pub scrub: Option<proto::ScrubReport>,
 }
 
 /// A process that claimed to be the member `node` and was rejected.
@@ -87,6 +89,11 @@ impl NodeReport {
     /// Returns the running members that the node cannot reach.
     pub fn cut_members(&self) -> impl Iterator<Item = NodeId> + '_ {
         self.fitness.iter().flat_map(|it| &it.cut_members).copied()
+    }
+
+    /// Returns `true` if the node has found damage that only a rebuild can repair.
+    pub fn has_store_damage(&self) -> bool {
+        self.scrub.iter().any(|it| !it.store_damage.is_empty())
     }
 
     /// Returns `true` if the node has stopped replicating shards because other files filled its
@@ -188,6 +195,10 @@ pub trait ReportSource: Send + Sync + 'static {
 
     /// Returns the state of the node's outgoing calls, if it is known.
     fn push(&self) -> Option<PushReport>;
+
+    fn scrub(&self) -> Option<proto::ScrubReport> {
+        None
+    }
 }
 
 /// Builds this node's [`NodeReport`]. Cheap to clone.
@@ -229,6 +240,7 @@ impl Reporter {
             space: self.source.space(),
             shard_sizes: self.source.shard_sizes(),
             push: self.source.push(),
+            scrub: self.source.scrub(),
         }
     }
 }
@@ -273,6 +285,7 @@ impl From<NodeReport> for proto::NodeReport {
             space: report.space,
             shard_sizes: report.shard_sizes,
             push: report.push,
+            scrub: report.scrub,
         }
     }
 }
@@ -310,6 +323,7 @@ impl From<proto::NodeReport> for NodeReport {
             space: report.space,
             shard_sizes: report.shard_sizes,
             push: report.push,
+            scrub: report.scrub,
         }
     }
 }

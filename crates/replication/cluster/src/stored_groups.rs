@@ -6,20 +6,16 @@
 
 use std::time::Duration;
 
-use bytes::{BufMut, BytesMut};
-use prost::Message;
 use squorum_consensus::ApplyOn;
 use squorum_log::Log;
 use squorum_proto::cluster as proto;
-use squorum_store::{StateStore, Store, StoreError, View, WriteBatch};
+use squorum_store::{StateStore, StoreError, View};
 use squorum_types::GroupId;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use crate::record::{STORED_GROUPS, own_row};
-use crate::{MembershipWatch, stopped};
+use crate::{LocalRow, MembershipWatch, stopped};
 
-const FORMAT: u8 = 1;
 const INTERVAL: Duration = Duration::from_millis(500);
 
 /// The task that keeps the list of groups up to date. It writes no list while the log has only the
@@ -68,15 +64,8 @@ impl StoredGroupsWriter {
 }
 
 pub(super) fn read_stored_groups<V: View>(store: &V) -> Result<Vec<GroupId>, StoreError> {
-    let Some(value) = store.get(&own_row(STORED_GROUPS))? else {
-        return Ok(Vec::new());
-    };
-    let stored = match value.first() {
-        Some(&FORMAT) => proto::StoredGroups::decode(value.slice(1..)).ok(),
-        _ => None,
-    };
-    let corrupt = || StoreError::Corruption("invalid list of this node's replicas".to_owned());
-    let groups = stored.ok_or_else(corrupt)?.groups;
+    let stored: Option<proto::StoredGroups> = LocalRow::StoredGroups.read(store)?;
+    let groups = stored.unwrap_or_default().groups;
     Ok(groups.into_iter().map(GroupId).collect())
 }
 
@@ -86,10 +75,5 @@ pub(super) fn write_stored_groups(
     groups: &[GroupId],
 ) -> Result<(), StoreError> {
     let groups = groups.iter().map(|group| group.0).collect();
-    let mut value = BytesMut::new();
-    value.put_u8(FORMAT);
-    value.put_slice(&proto::StoredGroups { groups }.encode_to_vec());
-    let mut batch = WriteBatch::new();
-    batch.put(own_row(STORED_GROUPS), value.freeze());
-    store.commit(batch)
+    LocalRow::StoredGroups.write(store, &proto::StoredGroups { groups })
 }

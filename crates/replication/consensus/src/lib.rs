@@ -64,7 +64,7 @@ pub use self::options::{ApplyOn, GroupOptions, Timings};
 pub use self::restart::ForcedRestart;
 pub use self::rows::{FIRST_STATE_BYTE, group_key_range};
 pub use self::sleep_watch::SleepWatch;
-pub use self::snapshot::SnapshotError;
+pub use self::snapshot::{SnapshotError, SnapshotRepair};
 pub use self::state_machine::ReplicatedState;
 pub use self::stored::{applied_in, proposal_of};
 pub use self::transport::{LeaderGate, RaftService, RaftTransport, SnapshotCounts};

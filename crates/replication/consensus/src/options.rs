@@ -1,4 +1,5 @@
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::{Config, SnapshotPolicy};
@@ -7,6 +8,7 @@ use tokio::runtime::{Handle, RuntimeFlavor};
 
 use crate::error::StartError;
 use crate::sleep_watch::SleepWatch;
+use crate::snapshot::SnapshotRepair;
 
 /// Configuration of a Raft group on one node. All members of a group must use the same timings.
 #[derive(Debug, Clone)]
@@ -29,6 +31,7 @@ pub struct GroupOptions {
     /// Invalidates the leader lease after the machine has been suspended. If `None`, the machine is
     /// assumed never to suspend.
     pub sleep: Option<SleepWatch>,
+    pub repair: Option<Arc<dyn SnapshotRepair>>,
 }
 
 /// Selects the thread on which a group applies committed entries.
@@ -121,6 +124,7 @@ impl GroupOptions {
             apply_on: ApplyOn::OwnThread,
             log_bytes_kept: 0,
             sleep: None,
+            repair: None,
         }
     }
 

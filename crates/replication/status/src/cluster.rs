@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::finding::Finding;
 use crate::kind::{FindingKind, Severity};
+use crate::scrub::ScrubStatus;
 
 /// The status of a cluster as seen by one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -126,6 +127,10 @@ pub struct NodeStatus {
     /// Whether the node holds a stop permit from `squorum node prepare-stop`.
     #[serde(default)]
     pub has_stop_permit: bool,
+    /// The state of the node's scrubber. Null if the node has not reported it, or if the cluster is
+    /// below feature level 14.
+    #[serde(default)]
+    pub scrub: Option<ScrubStatus>,
 }
 
 /// A node's suitability to lead Raft groups. The variants are ordered from best to worst.

@@ -276,6 +276,27 @@ finding_kinds! {
             run `squorum node replace NAME`.",
         page: ("Disks", "operate/disks.md"),
     }
+    MessagesDamaged {
+        code: "messages-damaged",
+        severities: [Warning, Critical],
+        meaning: "The bodies of some messages are damaged, and no intact copy has been found. Only \
+            these messages and their FIFO groups wait. This is a warning while a member that may \
+            have a copy does not respond, and is critical once every copy is known to be damaged.",
+        action: "Start any members that are down. If every copy is damaged, list the messages with \
+            `squorum scrub status`, send them again from their source, and delete them with \
+            `squorum message delete`.",
+        page: ("Damaged data", "operate/damaged-data.md"),
+    }
+    StorageDamaged {
+        code: "storage-damaged",
+        severities: [Warning, Critical],
+        meaning: "A scrub has found damage in a member's state store or write-ahead log. The member \
+            repairs it by itself. The finding is critical if the cluster cannot rebuild the \
+            member, because it has fewer than three members or all of them are damaged.",
+        action: "Check the member's disk, and keep all members running. If the finding is critical, \
+            stop the nodes and run `squorum backup salvage`.",
+        page: ("Damaged data", "operate/damaged-data.md"),
+    }
     DiskNearlyFull {
         code: "disk-nearly-full",
         severities: [Warning, Critical],

@@ -12,6 +12,7 @@ mod kind;
 #[cfg(test)]
 mod reference;
 mod renamed;
+mod scrub;
 
 pub use self::cluster::{
     ClusterHealth, ClusterStatus, GroupCondition, GroupStatus, MembershipStatus, NodeState,
@@ -19,3 +20,4 @@ pub use self::cluster::{
 };
 pub use self::finding::Finding;
 pub use self::kind::{FindingKind, Severity};
+pub use self::scrub::ScrubStatus;

@@ -14,7 +14,7 @@ use anyhow::{Context, anyhow, bail};
 use rustix::fs::{FlockOperation, flock};
 use squorum_log::{Log, RealFileSystem};
 use squorum_management::backup::salvage::Survivor;
-use squorum_store::Store;
+use squorum_store::{StateStore, Store};
 use squorum_store_rocksdb::RocksStore;
 use squorum_types::NodeId;
 use tempfile::TempDir;
@@ -28,6 +28,8 @@ pub(super) struct PrivateCopy {
     pub(super) lock: Option<File>,
     /// Whether the node's log was unusable and has been replaced with an empty one.
     pub(super) lacks_log: bool,
+    /// The stores that the node has set aside and that can still be opened.
+    pub(super) quarantined: Vec<StateStore>,
 }
 
 pub(super) fn private_directory(parent: &Path) -> io::Result<TempDir> {
@@ -70,8 +72,14 @@ impl PrivateCopy {
                  add --skip-damaged-logs to use its data as of its last checkpoint"
             ),
         };
+        let quarantined = original.quarantined_stores().into_iter().enumerate();
+        let quarantined = quarantined.filter_map(|(index, path)| {
+            let store = open_store(&path, &copy.join(format!("lost-{index}")));
+            Some(store.ok()?.handle())
+        });
         Ok(PrivateCopy {
             node,
+            quarantined: quarantined.collect(),
             survivor: Survivor {
                 name,
                 log,

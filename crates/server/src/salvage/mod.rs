@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, bail};
 use bytes::Bytes;
-use squorum_management::backup::salvage::salvage;
+use squorum_management::backup::salvage::{SalvageOptions, salvage};
 use squorum_repository::commands::{SalvageRequest, Salvaged, SalvagedGroup};
 use squorum_repository::{Capture, ChunkPage, LocalSource, Progress, RepositoryError, Source};
 use squorum_store::StateStore;
@@ -25,15 +25,15 @@ pub(crate) fn read_survivors(
 }
 
 fn read(request: &SalvageRequest, progress: &dyn Progress) -> anyhow::Result<Salvaged> {
-    let scratch = &request.scratch;
-    let scratch = copy::private_directory(scratch).with_context(|| {
-        format!(
-            "cannot create a temporary directory in {}",
-            scratch.display()
-        )
-    })?;
+    let parent = request.scratch.display();
+    let scratch = copy::private_directory(&request.scratch)
+        .with_context(|| format!("cannot create a temporary directory in {parent}"))?;
     let (mut nodes, mut survivors, mut locks) = (BTreeMap::new(), Vec::new(), Vec::new());
     let (mut skipped_logs, mut ids) = (BTreeMap::new(), Vec::new());
+    let mut options = SalvageOptions {
+        quarantined: Vec::new(),
+        skips_damaged_shards: request.skips_damaged_shards,
+    };
     for (index, directory) in request.directories.iter().enumerate() {
         let path = scratch.path().join(index.to_string());
         let copy = PrivateCopy::open(directory, &path, request.skips_damaged_logs)?;
@@ -50,9 +50,10 @@ fn read(request: &SalvageRequest, progress: &dyn Progress) -> anyhow::Result<Sal
         }
         ids.push(copy.node);
         survivors.push(copy.survivor);
+        options.quarantined.extend(copy.quarantined);
         locks.push(copy.lock);
     }
-    let salvaged = salvage(&survivors, |group, groups| match group {
+    let salvaged = salvage(&survivors, &options, |group, groups| match group {
         0 => progress.start(groups.into()),
         _ => progress.advance(1),
     });

@@ -57,12 +57,14 @@ impl Fault {
     }
 }
 
-/// Returns true if opening failed only because the disk is full.
+/// Returns true if opening failed only because the disk is full or a quota is exceeded.
 pub(super) fn is_no_space(error: &anyhow::Error) -> bool {
     error.chain().any(|cause| {
         let kind = cause.downcast_ref::<io::Error>().map(io::Error::kind);
-        kind == Some(io::ErrorKind::StorageFull)
-            || (cause.downcast_ref::<StoreError>()).is_some_and(StoreError::is_no_space)
+        matches!(
+            kind,
+            Some(io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
+        ) || (cause.downcast_ref::<StoreError>()).is_some_and(StoreError::is_no_space)
     })
 }
 

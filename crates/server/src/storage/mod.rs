@@ -9,7 +9,10 @@
 //! be kept.
 
 mod fault;
+mod identity;
 mod parts;
+mod quarantine;
+mod quota;
 mod recent_writes;
 
 use std::sync::Arc;
@@ -22,6 +25,8 @@ use tokio::sync::watch;
 
 use self::fault::{Fault, Recovery, is_no_space, recovery, retry_delay};
 pub(crate) use self::parts::Opened;
+pub(crate) use self::quarantine::delete_quarantined;
+pub(crate) use self::quota::restart_after_quota;
 use crate::configuration::Configuration;
 use crate::data_directory::DataDirectory;
 

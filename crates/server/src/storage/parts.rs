@@ -3,12 +3,14 @@ use std::sync::Arc;
 
 use anyhow::Context;
 use squorum_log::{Log, RealFileSystem};
+use squorum_node::check_store_covers_log;
 use squorum_peer::Incarnation;
 use squorum_store::StateStore;
 use squorum_store_rocksdb::RocksStore;
 use squorum_types::{Entropy, NodeId};
 
 use super::fault::Fault;
+use super::identity;
 use super::recent_writes::RecentWrites;
 use crate::configuration::Configuration;
 use crate::corruption::verify_if_marked;
@@ -43,9 +45,9 @@ pub(super) fn open(
     let mut replaces = directory.replaced()?;
     let (log, store) = match (
         log_and_store(configuration, &directory),
-        directory.stored_node_id()?,
+        directory.stored_node_id(),
     ) {
-        (Err(error), Some(node)) if may_quarantine && Fault::classify(&error).is_some() => {
+        (Err(error), Ok(Some(node))) if may_quarantine && Fault::classify(&error).is_some() => {
             tracing::error!(
                 error = format!("{error:#}"), %node,
                 "this node has lost acknowledged data and will recover it from the other \
@@ -58,9 +60,17 @@ pub(super) fn open(
         }
         (opened, _) => opened?,
     };
-    let files =
-        (directory.clean_scratch()).and_then(|scratch| Ok((scratch, directory.node_id(entropy)?)));
-    let (scratch, node) = match files {
+    let identify = || -> anyhow::Result<_> {
+        let (boot_count, scratch) = (
+            identity::restore(&directory, &store)?,
+            directory.clean_scratch()?,
+        );
+        let node = directory.node_id(entropy)?;
+        let start = next_incarnation(directory.path(), boot_count, entropy);
+        identity::save(&store, node, start)?;
+        Ok((scratch, node, start))
+    };
+    let (scratch, node, start) = match identify() {
         Ok(files) => files,
         Err(error) => {
             // Release the log's lock so that the next attempt can acquire it.
@@ -76,7 +86,7 @@ pub(super) fn open(
         scratch,
         node,
         replaces,
-        start: next_incarnation(directory.path(), entropy),
+        start,
     })
 }
 
@@ -118,6 +128,7 @@ fn log_and_store(
     let store = store.map_err(anyhow::Error::from).and_then(|store| {
         if configuration.has_other_seeds() {
             verify_if_marked(&store, directory.path())?;
+            check_store_covers_log(&store, &log)?;
         }
         Ok(store)
     });

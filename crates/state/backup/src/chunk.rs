@@ -10,6 +10,7 @@ use bytes::Bytes;
 use prost::Message;
 use prost::encoding::{WireType, encode_key, encode_varint, encoded_len_varint};
 use squorum_proto::backup::{Chunk, ChunkReference, Row};
+use squorum_queue::StubRow;
 use squorum_queue::backup::is_message_table;
 use squorum_store::{Cursor, StoreError, View};
 use squorum_types::GroupId;
@@ -34,6 +35,8 @@ pub struct Piece {
     pub start: Bytes,
     pub contents: Bytes,
     pub messages: u32,
+    /// The full keys of the rows that hold a stub.
+    pub stubs: Vec<Bytes>,
 }
 
 impl Piece {
@@ -43,6 +46,7 @@ impl Piece {
             bytes: self.contents.len() as u64,
             table: self.start.first().copied().unwrap_or(0).into(),
             messages: self.messages,
+            stubs: self.stubs.len() as u32,
         }
     }
 }
@@ -58,9 +62,9 @@ pub fn read<V: View>(
     for range in ranges(group) {
         let mut cursor = view.scan(from.as_slice().max(&range.start)..&range.end)?;
         let (mut contents, mut first, mut last) = (Vec::new(), Bytes::new(), Vec::new());
-        let mut rows = 0;
-        while let Some((key, value)) = cursor.next()? {
-            let key = &key[GROUP_BYTES..];
+        let (mut rows, mut stubs) = (0, Vec::new());
+        while let Some((full_key, value)) = cursor.next()? {
+            let key = &full_key[GROUP_BYTES..];
             if first.is_empty() {
                 first = Bytes::copy_from_slice(key);
             } else if key[0] != first[0] {
@@ -68,6 +72,7 @@ pub fn read<V: View>(
             }
             let row_bytes = append_row(&mut contents, key, value);
             rows += 1;
+            stubs.extend(StubRow::decode(full_key, value).map(|it| it.key().clone()));
             last.clear();
             last.extend_from_slice(key);
             if ends_chunk(key, row_bytes, contents.len()) {
@@ -81,6 +86,7 @@ pub fn read<V: View>(
                 start: first,
                 contents: contents.into(),
                 messages: if has_messages { rows } else { 0 },
+                stubs,
             };
             return Ok(Some((piece, last.into())));
         }
@@ -134,4 +140,13 @@ pub fn decode(contents: Bytes) -> Result<Vec<Row>, FormatError> {
         true => Err(invalid("a row has no key".to_owned())),
         false => Ok(rows.rows),
     }
+}
+
+/// Returns the rows of a chunk that hold a stub.
+pub fn stubs(group: GroupId, contents: Bytes) -> Result<Vec<StubRow>, FormatError> {
+    let full_key = |row: &Row| [&group.0.to_be_bytes(), &row.key[..]].concat();
+    let rows = decode(contents)?.into_iter();
+    Ok(rows
+        .filter_map(|row| StubRow::decode(&full_key(&row), &row.value))
+        .collect())
 }

@@ -12,9 +12,15 @@ mod outline;
 pub mod repair;
 mod verify;
 
-pub use squorum_proto::backup::{ChunkReference, Group, Manifest, Position, QueueCounts};
+pub use squorum_proto::backup::{
+    ChunkReference, DamagedMessage, Group, Manifest, Position, QueueCounts,
+};
+pub use squorum_queue::StubRow;
 
 pub use self::digest::Digest;
 pub use self::error::FormatError;
 pub use self::outline::{NeededKeys, Outline, Skeleton};
 pub use self::verify::Verifier;
+
+/// Occurs in the reason for which a node gives up a backup if another replica may still be intact.
+pub const DAMAGED_REPLICA: &str = "its replica is damaged";

@@ -78,3 +78,10 @@ pub fn messages(manifest: &Manifest) -> u64 {
         .map(|it| it.visible + it.in_flight + it.delayed)
         .sum()
 }
+
+/// Returns the number of messages whose bodies are missing from a backup.
+pub fn stubs(manifest: &Manifest) -> u64 {
+    chunks(manifest)
+        .map(|(_, chunk)| u64::from(chunk.stubs))
+        .sum()
+}

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use squorum_meta::{Cluster, ClusterId, Meta, QueueRecord, RestoreState, read};
-use squorum_proto::backup::{ChunkReference, Group, Manifest, QueueCounts};
+use squorum_proto::backup::{ChunkReference, DamagedMessage, Group, Manifest, QueueCounts};
 use squorum_proto::identity::{EncryptionRecord, ServiceKey, ServiceKeys};
 use squorum_queue::backup::{Summary, is_summary_table};
+use squorum_queue::{StubRow, shard_of_key};
 use squorum_records::{RecordKey, RecordKind, encrypted_by};
 use squorum_store::memory::MemoryStore;
 use squorum_store::{Store, StoreError, View, WriteBatch, typed};
@@ -138,6 +139,20 @@ impl Outline {
             queues: self.queue_counts(),
             master_keys: self.keys.names.iter().cloned().collect(),
             added_shard_count: self.cluster.added_shard_count.into(),
+            damaged_messages: Vec::new(),
+        }
+    }
+
+    /// Identifies a message whose body is missing from the backup.
+    pub fn describe(&self, stub: &StubRow) -> DamagedMessage {
+        let shard = shard_of_key(stub.key()).and_then(|it| self.shards.get(usize::from(it.0)));
+        let message = stub.describe(shard.map_or(0, |it| it.wall_ahead_ms));
+        let queue = self.queues.get(&QueueId(message.queue));
+        DamagedMessage {
+            queue_arn: queue
+                .map(|it| it.info.arn().to_string())
+                .unwrap_or_default(),
+            ..message
         }
     }
 }

@@ -3,7 +3,7 @@
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{Command, Entry, Outcome, RejectionReason, SessionBatch};
-use squorum_store::{Overlay, StoreError, Txn, View, chain_digest};
+use squorum_store::{Key, Overlay, StoreError, Txn, View, chain_digest};
 use squorum_types::{Feature, PartitionId, QueueId, Timestamp, log_clock_after};
 
 use crate::commands::{self, rejected};
@@ -33,6 +33,9 @@ pub struct ShardApplyResult {
     pub discards: Discards,
     /// The queues in which messages reached their retention period, with the number of messages.
     pub expired: Vec<(QueueId, u64)>,
+    /// The keys of the stubs that the entry stored in a queue or returned to a consumer. They differ
+    /// between replicas.
+    pub stubs: Vec<Key>,
     /// Whether a restore has removed or replaced all partitions. If so, every status that earlier
     /// entries reported is out of date.
     pub is_replaced: bool,
@@ -100,6 +103,7 @@ impl Shard {
             pending_transfers: self.pending_transfers(),
             discards: std::mem::take(&mut self.discards),
             expired: std::mem::take(&mut self.expired),
+            stubs: std::mem::take(&mut self.stubs),
             is_replaced: self.is_replaced,
         })
     }

@@ -12,7 +12,7 @@ use crate::keys::{ShardKeys, Table};
 use crate::rows::corrupt;
 use crate::stored_message::StoredMessage;
 
-/// Calls `visit` with each encoded `MessageEnvelope`, stopping early if `visit` returns `Break`.
+/// Calls `visit` with each encoded `MessageEnvelope` or stub, stopping early if `visit` returns `Break`.
 /// The scan includes messages in the outbox and purged messages that have not been garbage
 /// collected yet.
 pub fn scan_envelopes<V: View>(

@@ -26,11 +26,13 @@
 //! - `publications` deduplicates messages published to FIFO topics.
 //! - `peek` reads messages without receiving them, and `inspect` finds those that may be stuck.
 //! - `backup` selects and checks the rows of a backup, and `restore` loads them.
+//! - `stubs` identifies and fills the messages whose envelope is damaged.
 //! - `keys` defines the key layout.
 
 mod apply;
 pub mod backup;
 mod commands;
+mod copies;
 mod discards;
 mod envelopes;
 mod garbage;
@@ -55,6 +57,7 @@ mod shard;
 mod sizes;
 mod step;
 mod stored_message;
+mod stubs;
 
 pub use apply::{CommandOutcome, ShardApplyResult};
 pub use discards::Discards;
@@ -62,7 +65,7 @@ pub use envelopes::scan_envelopes;
 pub use inspect::{UnfinishedMessage, inspect};
 pub use keys::{messages_range, shard_range};
 pub use limits::{Limits, RESPONSE_BYTES, SELECTED_MESSAGES_MAX};
-pub use outbox::{read_outbox, read_outbox_targets, targets_of};
+pub use outbox::{outbox_key, read_outbox, read_outbox_targets, targets_of};
 pub use partition::{PartitionStatus, read_scheduled_message_statuses, read_status, read_statuses};
 pub use peek::{
     PeekBounds, PeekSelection, Peeked, PeekedGroup, PeekedGroups, PeekedRow, find_message, peek,
@@ -72,3 +75,7 @@ pub use recovery::Recovery;
 pub use shard::Shard;
 pub use sizes::{Generation, SizeChange, read_generations, scan_sizes, size_changes};
 pub use stored_message::{StoredMessage, read_message};
+pub use stubs::{
+    FoundBody, StubRow, can_hold_stub, describe_row, find_body, read_wall_ahead_ms, shard_of_key,
+    visible_id,
+};

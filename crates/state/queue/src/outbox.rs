@@ -14,11 +14,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use bytes::Bytes;
-use squorum_proto::queue::{
-    FanOutBatch, OutboxHeadRow, OutboxRow, Partition, ShardRow, Transfer, TransferredMessage,
-};
+use squorum_proto::queue::{FanOutBatch, OutboxHeadRow, OutboxRow, Partition, ShardRow, Transfer};
 use squorum_store::{Cursor, Key, StoreError, Txn, View};
-use squorum_types::{PartitionId, ShardId, Timestamp};
+use squorum_types::{ShardId, Timestamp};
 
 use crate::keys::{ShardKeys, Table};
 use crate::rows::{self, corrupt};
@@ -97,23 +95,6 @@ impl Outbox {
             .map(|(shard, head)| (*shard, head.first_number))
     }
 
-    /// Adds a message to the outbox, to be transferred to `shard`.
-    pub(crate) fn push<T: Txn>(
-        &mut self,
-        txn: &mut T,
-        shard: ShardId,
-        target: PartitionId,
-        message: TransferredMessage,
-    ) {
-        let row = OutboxRow {
-            target: Some(target.into()),
-            message: Some(message),
-            ..OutboxRow::default()
-        };
-        let (_, key) = self.take_number(shard, &row);
-        rows::put(txn, key, &row);
-    }
-
     /// Adds a fan-out batch to the outbox, to be transferred to `shard`. Returns the number of the
     /// new transfer.
     pub(crate) fn push_fan_out_batch<T: Txn>(
@@ -132,7 +113,7 @@ impl Outbox {
     }
 
     /// Allocates a transfer number, and returns it together with the key of the transfer's row.
-    fn take_number(&mut self, shard: ShardId, row: &OutboxRow) -> (u64, Key) {
+    pub(crate) fn take_number(&mut self, shard: ShardId, row: &OutboxRow) -> (u64, Key) {
         let head = self.heads.entry(shard).or_insert(EMPTY_HEAD);
         head.fan_out_batches += u64::from(row.fan_out_batch.is_some());
         head.next_number += 1;
@@ -266,6 +247,19 @@ pub fn read_outbox<V: View>(
         });
     }
     Ok(transfers)
+}
+
+/// Returns the key of a pending transfer.
+pub fn outbox_key<V: View>(
+    view: &V,
+    shard: ShardId,
+    target: ShardId,
+    number: u64,
+) -> Result<Bytes, StoreError> {
+    let keys = ShardKeys::new(shard);
+    let head: Option<OutboxHeadRow> = rows::get(view, &keys.outbox_head(target))?;
+    let offset = head.map_or(0, |head| head.key_offset);
+    Ok(keys.outbox(target, number.saturating_sub(offset)).into())
 }
 
 /// Returns the destination partitions of a transfer.

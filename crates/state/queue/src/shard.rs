@@ -1,7 +1,7 @@
 //! The in-memory state of a shard.
 
 use squorum_proto::queue::{Outcome, ShardRow};
-use squorum_store::{StoreError, Txn, View};
+use squorum_store::{Key, StoreError, Txn, View};
 use squorum_types::{FEATURE_LEVEL, Feature, PartitionId, QueueId, ShardId, Timestamp};
 
 use crate::garbage::Garbage;
@@ -57,6 +57,7 @@ pub struct Shard {
     /// The queues that the expired messages in `discards` belonged to.
     pub(crate) expired: Vec<(QueueId, u64)>,
     /// Whether the current entry has removed or replaced all partitions as part of a restore.
+    pub(crate) stubs: Vec<Key>,
     pub(crate) is_replaced: bool,
 }
 
@@ -90,6 +91,7 @@ impl Shard {
             moved_bytes: 0,
             discards: Discards::default(),
             expired: Vec::new(),
+            stubs: Vec::new(),
             is_replaced: false,
         };
         if !shard.is_incomplete() {
@@ -209,6 +211,7 @@ impl Shard {
             outbox: &mut self.outbox,
             moved_bytes: &mut self.moved_bytes,
             discards: &mut self.discards,
+            stubs: &mut self.stubs,
             may_be_expired: false,
             wants_bodies,
             messages: Vec::new(),

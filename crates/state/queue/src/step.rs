@@ -1,4 +1,5 @@
 use squorum_proto::queue::{DeadLetters, QueueSettings, RestoreRow, ShardRow};
+use squorum_store::Key;
 use squorum_types::Timestamp;
 
 use crate::outbox::Outbox;
@@ -61,6 +62,8 @@ pub(crate) struct Step<'a, T> {
     /// Number of bytes of message bodies that the current entry has moved or published so far.
     pub(crate) moved_bytes: &'a mut usize,
     pub(crate) discards: &'a mut Discards,
+    /// See [`ShardApplyResult::stubs`](crate::ShardApplyResult::stubs).
+    pub(crate) stubs: &'a mut Vec<Key>,
     /// Whether the partition may still contain messages past their retention period. If so, we
     /// check each message before delivering it, and remove it if it has expired.
     pub(crate) may_be_expired: bool,

@@ -3,12 +3,15 @@
 //! A row consists of a short header, which the state machine reads, followed by an opaque envelope.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
+use squorum_proto::queue::MessageEnvelope;
+use squorum_store::stub::is_stub;
 use squorum_store::{StoreError, View};
 use squorum_types::{PartitionId, ShardId, Timestamp};
 
 use crate::keys::{GenerationKeys, ShardKeys};
 use crate::rows::{corrupt, read_generation};
 use crate::step::EntryTime;
+use crate::stubs::decode_fields;
 
 const VERSION: u8 = 1;
 /// The format version for messages that belong to a tenant. In this version, the tenant is stored
@@ -24,7 +27,7 @@ pub struct StoredMessage {
     /// The time at which the message was sent. The state machine uses the log clock for this field,
     /// and converts it to wall-clock time before returning the message.
     pub sent_at: Timestamp,
-    /// An encoded `MessageEnvelope`.
+    /// An encoded `MessageEnvelope`, or a [stub](Self::is_stub) of the same length.
     pub envelope: Bytes,
 }
 
@@ -63,27 +66,28 @@ impl MessageHead {
         row.freeze()
     }
 
+    /// Returns the length of the header without decoding it, or `None` if it is malformed.
+    pub(crate) fn length(row: &[u8]) -> Option<usize> {
+        let tenant_bytes = match *row.first()? {
+            VERSION => 0,
+            VERSION_WITH_TENANT => TENANT_BYTES,
+            _ => return None,
+        };
+        let length = FIXED_BYTES + usize::from(*row.get(FIXED_BYTES - 1)?) + tenant_bytes;
+        (length <= row.len()).then_some(length)
+    }
+
     /// Decodes the header and returns it along with the offset of the envelope.
     pub(crate) fn decode(mut row: &[u8]) -> Result<(MessageHead, usize), StoreError> {
-        if row.len() < FIXED_BYTES || ![VERSION, VERSION_WITH_TENANT].contains(&row[0]) {
-            return Err(corrupt("malformed message row"));
-        }
+        let malformed = || corrupt("malformed message row");
+        let envelope_start = MessageHead::length(row).ok_or_else(malformed)?;
         let has_tenant = row.get_u8() == VERSION_WITH_TENANT;
         let sent_at = Timestamp(row.get_u64());
         let due = Timestamp(row.get_u64());
         let group_bytes = usize::from(row.get_u8());
-        let group = row
-            .get(..group_bytes)
-            .ok_or_else(|| corrupt("malformed message row"))?;
-        let group_id =
-            String::from_utf8(group.to_vec()).map_err(|_| corrupt("malformed message row"))?;
-        let mut envelope_start = FIXED_BYTES + group_bytes;
-        let mut tenant = 0;
-        if has_tenant {
-            let bytes = row[group_bytes..].first_chunk::<TENANT_BYTES>();
-            tenant = u32::from_be_bytes(*bytes.ok_or_else(|| corrupt("malformed message row"))?);
-            envelope_start += TENANT_BYTES;
-        }
+        let (group, mut rest) = row.split_at(group_bytes);
+        let group_id = String::from_utf8(group.to_vec()).map_err(|_| malformed())?;
+        let tenant = if has_tenant { rest.get_u32() } else { 0 };
         let head = MessageHead {
             sent_at,
             due,
@@ -95,6 +99,16 @@ impl MessageHead {
 }
 
 impl StoredMessage {
+    /// Returns `true` if the replica that the message was read from has no intact envelope.
+    pub fn is_stub(&self) -> bool {
+        is_stub(&self.envelope)
+    }
+
+    /// Decodes the envelope. A stub has only its IDs, its group and its dead-letter source.
+    pub fn fields(&self) -> Option<MessageEnvelope> {
+        decode_fields(self.envelope.clone())
+    }
+
     /// Converts the send time to wall-clock time for use in a response.
     pub(crate) fn with_wall_clock(self, now: EntryTime) -> StoredMessage {
         StoredMessage {

@@ -64,7 +64,7 @@ impl SubscriptionId {
     /// Derives the message ID that this subscriber sees from the ID of the published message. The
     /// derivation is part of the on-disk format and must never change.
     pub fn message_id_for(self, publication: MessageId) -> MessageId {
-        MessageId::from_random(std::array::from_fn(|at| self.0[at] ^ publication.0[at]))
+        publication.for_subscription(self.0)
     }
 
     fn parse(text: &str) -> Option<SubscriptionId> {

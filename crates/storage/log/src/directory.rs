@@ -26,6 +26,10 @@ impl IoFailure {
         )
     }
 
+    pub(crate) fn into_source(self) -> io::Error {
+        self.source
+    }
+
     pub(crate) fn is_not_found(&self) -> bool {
         self.source.kind() == io::ErrorKind::NotFound
     }

@@ -17,6 +17,10 @@ pub struct Health {
     pub retained_bytes: u64,
     /// Number of segments that have not been freed.
     pub segments: u64,
+    /// Number of those segments that are damaged. They are deleted once their entries are purged.
+    pub damaged_segments: u64,
+    /// Total number of damaged segments that have been deleted.
+    pub discarded_segments: u64,
     /// Total number of segment syncs. Syncs of the marker file are not included.
     pub flushes: u64,
     /// Total number of records written.

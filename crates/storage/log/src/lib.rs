@@ -12,7 +12,7 @@
 //!  Log (handle) ── append, save_vote, … ──► State: queue, in-memory tail, sparse index
 //!                                              │ batch
 //!  writer thread = Stepper ◄───────────────────┘
-//!     └─ Writer (deterministic apart from I/O): encode → write → sync → marker → free segments
+//!     └─ Writer (deterministic apart from I/O): encode → write → sync → seal → free segments
 //! ```
 //!
 //! # Guarantees
@@ -50,6 +50,7 @@ mod options;
 mod queue;
 mod reader;
 mod recovery;
+mod scrub;
 mod segment;
 mod shared;
 pub mod sim;
@@ -71,6 +72,7 @@ pub use health::Health;
 pub use log::Log;
 pub use operation::Completion;
 pub use options::{OnFatal, Options};
+pub use scrub::{ScrubPosition, Scrubbed};
 pub use squorum_types::GroupId;
 pub use stepper::Stepper;
 pub use tombstone::Tombstone;

@@ -3,6 +3,7 @@
 use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::thread::{self, JoinHandle};
 
 use bytes::Bytes;
@@ -20,6 +21,7 @@ use crate::operation::{Completion, Operation};
 use crate::options::Options;
 use crate::reader;
 use crate::recovery;
+use crate::scrub::{self, ScrubPosition, Scrubbed};
 use crate::shared::Shared;
 use crate::stepper::Stepper;
 use crate::tombstone::Tombstone;
@@ -203,6 +205,29 @@ impl Log {
         max_bytes: usize,
     ) -> Result<Vec<Entry>, LogError> {
         reader::read(&self.handle.shared, group, range, max_bytes)
+    }
+
+    /// Reads about `bytes_max` bytes of records from the disk and verifies them. This method blocks.
+    ///
+    /// A damaged segment receives no more records, and is counted in [`Health::damaged_segments`]
+    /// until the caller has purged its entries.
+    pub fn scrub(&self, from: ScrubPosition, bytes_max: u64) -> Result<Scrubbed, LogError> {
+        let scrubbed = scrub::step(&self.handle.shared, from, bytes_max)?;
+        if let Some(segment) = scrubbed.damaged_segment {
+            self.submit(
+                GroupId::META,
+                Operation::Discard { segment },
+                Box::new(drop),
+            )?;
+        }
+        Ok(scrubbed)
+    }
+
+    /// Seals the first record of every later batch. After a power failure, seals prove that an
+    /// invalid record was damaged and not torn.
+    pub fn enable_seals(&self) {
+        let shared = &self.handle.shared;
+        shared.writes_seals.store(true, Ordering::Relaxed);
     }
 
     /// Returns `true` if a [`read`](Self::read) starting at index `from` can be served from memory.

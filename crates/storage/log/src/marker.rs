@@ -3,9 +3,8 @@
 //! Invariants:
 //!
 //! 1. The marker never refers to a record or vote that has not been synced to the log.
-//! 2. The two slots are written alternately, and each write is synced before the next one starts. A
-//!    torn write can therefore only destroy the newer slot, whose update had not been acknowledged
-//!    yet.
+//! 2. One slot holds the last synced marker, and all writes go to the other slot until that one has
+//!    been synced. A torn write can therefore only destroy a marker that nothing relies on.
 //! 3. The marker file is created and synced before the first segment is created.
 
 use std::sync::Arc;
@@ -89,6 +88,7 @@ impl MarkerFile {
         }))
     }
 
+    /// Returns the last marker that was synced.
     pub(crate) fn newest(&self) -> &Marker {
         &self.newest
     }
@@ -111,11 +111,21 @@ impl MarkerFile {
         Ok(())
     }
 
-    fn put(&self, marker: &Marker) -> Result<(), IoFailure> {
+    /// Writes `marker` without syncing it. The page cache keeps it if the process is killed.
+    pub(crate) fn write_unsynced(&self, mut marker: Marker) -> Result<(), IoFailure> {
+        marker.counter = self.newest.counter + 1;
+        self.write_slot(&marker)
+    }
+
+    fn write_slot(&self, marker: &Marker) -> Result<(), IoFailure> {
         let start = marker.counter % 2 * SLOT_BYTES as u64;
         self.file
             .write_all_at(&marker.encode(), start)
-            .map_err(self.directory.failure("write", NAME))?;
+            .map_err(self.directory.failure("write", NAME))
+    }
+
+    fn put(&self, marker: &Marker) -> Result<(), IoFailure> {
+        self.write_slot(marker)?;
         self.file
             .sync_data()
             .map_err(self.directory.failure("sync", NAME))

@@ -41,6 +41,10 @@ pub(crate) enum Operation {
         group: GroupId,
         tombstone: Tombstone,
     },
+    /// Stops using a damaged segment. This writes no record.
+    Discard {
+        segment: u64,
+    },
 }
 
 impl Operation {

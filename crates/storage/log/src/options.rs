@@ -33,8 +33,8 @@ pub struct Options {
     /// interval, which limits how much data a read has to scan. Each indexed entry uses 24 bytes of
     /// memory.
     pub index_interval_bytes: u64,
-    /// Maximum time by which the marker may lag behind the log, in milliseconds. Votes update the
-    /// marker immediately.
+    /// Maximum time for which the marker stays unsynced, in milliseconds. Votes sync it
+    /// immediately.
     pub marker_interval_ms: u64,
     /// Whether to open a log that has lost synced data, keeping whatever can be recovered.
     ///

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use squorum_types::GroupId;
 
-use crate::format::record::{HEADER_BYTES, Header};
+use crate::format::record::{self, HEADER_BYTES, Header};
 use crate::fs::File;
 use crate::group::GroupRecord;
 
@@ -15,6 +15,9 @@ pub(crate) struct Segment {
     pub(crate) number: u64,
     pub(crate) file: Arc<dyn File>,
     pub(crate) file_bytes: u64,
+    /// The offset just past the last synced record.
+    pub(crate) synced_bytes: u64,
+    pub(crate) is_damaged: bool,
     /// The first and last index of each group's entries in this segment, excluding truncated
     /// entries.
     pub(crate) entries: BTreeMap<GroupId, (u64, u64)>,
@@ -26,6 +29,8 @@ impl Segment {
             number,
             file,
             file_bytes,
+            synced_bytes: 0,
+            is_damaged: false,
             entries: BTreeMap::new(),
         }
     }
@@ -105,6 +110,15 @@ impl<'a> Cursor<'a> {
     /// Returns the complete record at the cursor. `header` must be that record's header.
     pub(crate) fn record(&mut self, header: &Header) -> io::Result<&[u8]> {
         self.load(header.record_bytes() as usize)
+    }
+
+    /// Returns the header at the cursor if the whole record has a valid checksum.
+    pub(crate) fn verified_header(&mut self) -> io::Result<Option<Header>> {
+        let Some(header) = self.header()? else {
+            return Ok(None);
+        };
+        let is_valid = header.version > 0 && record::verify(self.record(&header)?).is_ok();
+        Ok(is_valid.then_some(header))
     }
 
     pub(crate) fn advance(&mut self, header: &Header) {

@@ -1,6 +1,7 @@
 //! The lock and condition variables that coordinate submitters with the writer.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 use parking_lot::{Condvar, Mutex};
@@ -28,6 +29,8 @@ pub(crate) struct Shared {
     pub(crate) directory: Directory,
     /// A histogram of the time taken to write and sync each batch.
     pub(crate) sync_times: DurationHistogram,
+    /// See [`Log::enable_seals`](crate::Log::enable_seals).
+    pub(crate) writes_seals: AtomicBool,
 }
 
 impl Shared {
@@ -43,7 +46,9 @@ impl Shared {
             let positions = positions.remove(&group).unwrap_or_default();
             (group, Group { record, positions })
         });
-        let state = State::new(groups.collect(), files, writer.metrics(), &options);
+        let mut state = State::new(groups.collect(), files, writer.metrics(), &options);
+        let segments = writer.segments.iter();
+        state.ends = segments.map(|it| (it.number, it.synced_bytes)).collect();
         let shared = Shared {
             state: Mutex::new(state),
             work: Condvar::new(),
@@ -51,6 +56,7 @@ impl Shared {
             options,
             directory: writer.directory().clone(),
             sync_times: DurationHistogram::default(),
+            writes_seals: AtomicBool::new(false),
         };
         (Arc::new(shared), writer)
     }

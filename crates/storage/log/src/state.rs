@@ -34,6 +34,8 @@ pub(crate) struct Group {
 pub(crate) struct State {
     pub(crate) groups: BTreeMap<GroupId, Group>,
     pub(crate) files: BTreeMap<u64, Arc<dyn File>>,
+    /// The offset just past the last synced record of each segment.
+    pub(crate) ends: BTreeMap<u64, u64>,
     pub(crate) tails: Tails,
     /// The ticket of the last entry that has been synced. A ticket is a sequence number that orders
     /// the entries of all groups by submission.
@@ -73,6 +75,7 @@ impl State {
         State {
             groups,
             files,
+            ends: BTreeMap::new(),
             tails: Tails::new(options.tail_bytes),
             synced: 0,
             submitted: 0,
@@ -120,6 +123,8 @@ impl State {
             out_of_space_for: self.out_of_space_since.map(|since| since.elapsed()),
             retained_bytes: self.metrics.retained_bytes,
             segments: self.metrics.segments,
+            damaged_segments: self.metrics.damaged_segments,
+            discarded_segments: self.metrics.discarded_segments,
             flushes: self.metrics.flushes,
             records: self.metrics.records,
             written_bytes: self.metrics.written_bytes,
@@ -149,7 +154,11 @@ impl State {
                     .positions
                     .truncate_after(kept);
             }
+            Event::Synced { segment, end } => {
+                self.ends.insert(segment, end);
+            }
             Event::Freed { segment } => {
+                self.ends.remove(&segment);
                 for group in self.groups.values_mut() {
                     group.positions.forget_segment(segment);
                 }
@@ -197,6 +206,7 @@ impl State {
                 self.tails.truncate_after(*group, None);
                 self.queue.discard_committed(*group);
             }
+            Operation::Discard { .. } => {}
         }
     }
 

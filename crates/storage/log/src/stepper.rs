@@ -2,6 +2,7 @@
 //! loop. Tests and simulations call it directly.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use crate::closer::Closer;
 use crate::directory::IoFailure;
@@ -41,6 +42,7 @@ impl Stepper {
         let Some(mut batch) = self.waiting.take().or_else(|| self.shared.take_batch()) else {
             return false;
         };
+        self.writer.writes_seals = self.shared.writes_seals.load(Ordering::Relaxed);
         let (written, took) = self.shared.timed(|| self.writer.step(&mut batch));
         match written {
             Ok(events) => {
@@ -80,12 +82,12 @@ impl Stepper {
         }
     }
 
-    /// Returns `true` if records have been synced since the marker file was last updated.
+    /// Returns `true` if records have been synced since the marker file was last synced.
     pub fn marker_is_behind(&self) -> bool {
         self.shared.state.lock().failure.is_none() && self.writer.marker_is_behind()
     }
 
-    /// Updates the marker file to point to the last synced record.
+    /// Syncs the marker file.
     pub fn sync_marker(&mut self) {
         if !self.marker_is_behind() {
             return;

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use rocksdb::{DBRawIterator, ReadOptions};
 use squorum_store::{Cursor, Row, StoreError};
 
-use crate::bodies::{BodyReader, Pin, Reference, is_ledger_key};
+use crate::bodies::{BodyReader, Pin, is_ledger_key};
 use crate::database::Database;
 use crate::options::scan_options;
 
@@ -95,8 +95,7 @@ impl Cursor for RocksCursor<'_> {
         }
         if let Some((key, value)) = iterator.item() {
             if let Some(reader) = &mut self.reader {
-                let reference = Reference::decode(key, value);
-                let body = reference.and_then(|it| it.map(|it| reader.read(&it)).transpose());
+                let body = reader.resolve(key, value);
                 self.body = body.map_err(|error| self.database.damage.note(error))?;
             }
             self.position = Position::Row;

@@ -25,7 +25,7 @@ impl Damage {
 
     /// Like [`record`](Self::record), but for an error that has already been converted.
     pub(crate) fn note(&self, error: StoreError) -> StoreError {
-        if matches!(error, StoreError::Corruption(_) | StoreError::Device(_)) {
+        if error.is_damage() {
             self.first.get_or_init(|| error.to_string());
         }
         error

@@ -14,7 +14,7 @@ use rocksdb::{DB, DBPinnableSlice};
 use squorum_store::StoreError;
 
 use crate::Damage;
-use crate::bodies::{Bodies, Reference};
+use crate::bodies::Bodies;
 
 static OPEN: Mutex<usize> = Mutex::new(0);
 static CLOSED: Condvar = Condvar::new();
@@ -56,11 +56,9 @@ impl Database {
         let Some(value) = found.map_err(|error| self.damage.record(error))? else {
             return Ok(None);
         };
-        let value = Reference::decode(key, &value).and_then(|reference| match reference {
-            Some(reference) => self.bodies.reader().read(&reference),
-            None => Ok(Bytes::copy_from_slice(&value)),
-        });
-        value.map(Some).map_err(|error| self.damage.note(error))
+        let body = self.bodies.reader().resolve(key, &value);
+        let body = body.map_err(|error| self.damage.note(error))?;
+        Ok(Some(body.unwrap_or_else(|| Bytes::copy_from_slice(&value))))
     }
 }
 

@@ -15,13 +15,23 @@ pub(crate) fn store_error(error: rocksdb::Error) -> StoreError {
 
 /// Classifies an I/O error by its message, because RocksDB does not expose the OS error code.
 fn io_error(message: String) -> StoreError {
-    if message.contains("No space left on device") {
+    if message.contains("No space left on device") || is_quota(&message) {
         return StoreError::NoSpace(message);
     }
-    if message.contains("Input/output error") {
+    // The last two are the errors that file systems return for corrupt metadata.
+    let unreadable = [
+        "Input/output error",
+        "Structure needs cleaning",
+        "Bad message",
+    ];
+    if unreadable.iter().any(|text| message.contains(text)) {
         return StoreError::Device(message);
     }
     StoreError::Io(message)
+}
+
+pub(crate) fn is_quota(message: &str) -> bool {
+    message.contains("Disk quota exceeded")
 }
 
 /// Converts an error that RocksDB returned while opening a database. This recognizes a few extra

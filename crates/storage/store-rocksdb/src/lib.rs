@@ -47,6 +47,7 @@ mod failure;
 mod options;
 mod reclaim;
 mod replace;
+mod scrub;
 mod snapshot;
 mod store;
 mod write_stall;

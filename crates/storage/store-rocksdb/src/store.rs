@@ -1,21 +1,23 @@
+use std::fmt;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::{fmt, iter};
 
 use bytes::Bytes;
 use rocksdb::{Cache, DB, DEFAULT_COLUMN_FAMILY_NAME, FlushOptions};
+use squorum_store::stub::Describe;
 use squorum_store::{
-    Buffered, Cursor, DiskNeeds, Replacement, SpillOn, StateStore, Store, StoreError, View,
-    WriteBatch, body_owner, wait_for_space,
+    Buffered, Cursor, DiskNeeds, Replacement, Scrubber, SpillOn, StateStore, Store, StoreError,
+    View, WriteBatch, body_owner, wait_for_space,
 };
 
-use crate::bodies::{self, Bodies, Urgency};
+use crate::bodies::{self, Bodies, IncomingRows, NewFiles, Urgency};
 use crate::database::Database;
 use crate::disk;
 use crate::error::{file_error, open_error, store_error};
-use crate::failure::failure;
+use crate::failure::{failure, has_outlasted_quota};
 use crate::options::check_options;
+use crate::scrub::RocksScrubber;
 use crate::{Damage, Options, RocksCursor, RocksSnapshot, replace};
 
 /// The state store of a node, backed by RocksDB.
@@ -36,6 +38,21 @@ struct Shared {
     options: rocksdb::Options,
     /// The amount of free disk space that the store needs in the worst case.
     disk_needs: DiskNeeds,
+    lacks_bodies: bool,
+}
+
+/// The body files of a prepared replacement. They are deleted if the replacement is dropped.
+struct PreparedFiles {
+    db: Arc<Database>,
+    new: NewFiles,
+}
+
+impl Drop for PreparedFiles {
+    fn drop(&mut self) {
+        self.db
+            .bodies
+            .remove_new_files(std::mem::take(&mut self.new));
+    }
 }
 
 impl RocksStore {
@@ -64,6 +81,7 @@ impl RocksStore {
             cache,
             options: database,
             disk_needs: disk::max_needs(options),
+            lacks_bodies: db.bodies.check_files(&db)?,
         };
         Ok(Self {
             db: Arc::new(db),
@@ -75,14 +93,24 @@ impl RocksStore {
         self.db.damage.clone()
     }
 
+    /// Returns `true` if a body file was missing or truncated when the store was opened.
+    pub fn lacks_bodies(&self) -> bool {
+        self.shared.lacks_bodies
+    }
+
+    /// Returns `true` if the store has to be reopened before it can write again. RocksDB resumes by
+    /// itself after a full disk, but not after an exceeded quota.
+    pub fn needs_reopening(&self) -> bool {
+        has_outlasted_quota(&self.db)
+    }
+
     /// Reads every row, in order to detect corruption in data that has not been accessed yet.
     pub fn check(&self) -> Result<(), StoreError> {
         // The range only sets the start, because the options that carry its end are replaced.
         let open = |_| self.db.raw_iterator_opt(check_options());
         let mut cursor = RocksCursor::new(&self.db, &[]..&[u8::MAX], open);
         while cursor.advance()? {}
-        let checked = self.db.bodies.check_keys();
-        checked.map_err(|error| self.db.damage.note(error))
+        Ok(())
     }
 
     /// Frees the space of deleted bodies. Returns `true` if any bodies had to be relocated.
@@ -200,15 +228,27 @@ impl Store for RocksStore {
         rows: &mut dyn Iterator<Item = Result<(Bytes, Bytes), StoreError>>,
         scratch: &Path,
     ) -> Result<Replacement, StoreError> {
-        let tables = replace::build(&self.shared.options, range.clone(), rows, scratch)?;
+        let mut files = PreparedFiles {
+            db: Arc::clone(&self.db),
+            new: NewFiles::default(),
+        };
+        let mut rows = IncomingRows::new(&self.db.bodies, rows, &mut files.new);
+        let tables = replace::build(&self.shared.options, range.clone(), &mut rows, scratch)?;
+        drop(rows);
+        self.db.bodies.sync_new_files(&files.new)?;
         let (store, scratch) = (self.clone(), scratch.to_owned());
         Ok(Replacement::new(move || {
-            let empty =
-                |range| replace::build(&store.shared.options, range, &mut iter::empty(), &scratch);
+            // Even an ingestion that fails may take effect, so the files must stay from here on.
+            let new = std::mem::take(&mut files.new);
+            drop(files);
+            let build = |(range, rows): (Range<Bytes>, Vec<(Bytes, Bytes)>)| {
+                let mut rows = rows.into_iter().map(Ok);
+                replace::build(&store.shared.options, range, &mut rows, &scratch)
+            };
             wait_for_space(|| {
                 store.flush()?;
-                store.db.bodies.replace(&range, |ledger_rows| {
-                    tables.ingest(&store.db, ledger_rows.map(empty).transpose()?.as_ref())
+                store.db.bodies.replace(&range, &new, |ledger_rows| {
+                    tables.ingest(&store.db, ledger_rows.map(build).transpose()?.as_ref())
                 })
             })
         }))
@@ -216,6 +256,14 @@ impl Store for RocksStore {
 
     fn enable_body_files(&self) {
         self.db.bodies.enable();
+    }
+
+    fn enable_stubs(&self, describe: Describe) {
+        self.db.bodies.enable_stubs(describe);
+    }
+
+    fn scrubber(&self) -> Box<dyn Scrubber> {
+        Box::new(RocksScrubber::new(Arc::clone(&self.db)))
     }
 
     fn failure(&self) -> Option<StoreError> {

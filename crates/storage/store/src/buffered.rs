@@ -31,7 +31,10 @@ use self::part::{BufferedCursor, PARTS, Part, cursor, part_of, parts_of};
 pub use self::snapshot::BufferedSnapshot;
 pub use self::spill::SpillOn;
 use self::spill::{Failures, Spills};
-use crate::{DiskNeeds, Replacement, Store, StoreError, View, WriteBatch, wait_for_space};
+use crate::stub::Describe;
+use crate::{
+    DiskNeeds, Replacement, Scrubber, Store, StoreError, View, WriteBatch, wait_for_space,
+};
 
 const ALL_PARTS: RangeInclusive<usize> = 0..=PARTS - 1;
 /// The buffer is written to the base store when any one of its parts reaches this number of rows.
@@ -295,6 +298,14 @@ impl<S: Store> Store for Buffered<S> {
 
     fn enable_body_files(&self) {
         self.base().enable_body_files();
+    }
+
+    fn enable_stubs(&self, describe: Describe) {
+        self.base().enable_stubs(describe);
+    }
+
+    fn scrubber(&self) -> Box<dyn Scrubber> {
+        self.base().scrubber()
     }
 
     fn reclaim_range(&self, range: Range<Bytes>) {

@@ -26,6 +26,10 @@ impl WriteDigest {
         self.0 = link(link(self.0 ^ PUT, key), value);
     }
 
+    pub(crate) fn length(&mut self, bytes: usize) {
+        self.0 = chain_digest(self.0, bytes as u64);
+    }
+
     pub(crate) fn delete(&mut self, key: &[u8]) {
         self.0 = link(self.0 ^ DELETE, key);
     }

@@ -11,7 +11,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use crate::{Cursor, DiskNeeds, Replacement, Row, Store, StoreError, View, WriteBatch};
+use crate::stub::Describe;
+use crate::{Cursor, DiskNeeds, Replacement, Row, Scrubber, Store, StoreError, View, WriteBatch};
 
 type Rows<'a> = &'a mut dyn Iterator<Item = Result<(Bytes, Bytes), StoreError>>;
 
@@ -164,6 +165,8 @@ forward_store! {
     fn reclaim(bytes_max: u64) -> Result<bool, StoreError>;
     fn collect_garbage() -> Result<bool, StoreError>;
     fn enable_body_files();
+    fn enable_stubs(describe: Describe);
+    fn scrubber() -> Box<dyn Scrubber>;
     fn reclaim_range(range: Range<Bytes>);
     fn allow_compactions(allowed: bool) -> Result<(), StoreError>;
 }

@@ -60,6 +60,11 @@ impl StoreError {
     pub fn is_no_space(&self) -> bool {
         matches!(self, StoreError::NoSpace(_))
     }
+
+    /// Returns `true` if stored data is corrupt or cannot be read from the device.
+    pub fn is_damage(&self) -> bool {
+        matches!(self, StoreError::Corruption(_) | StoreError::Device(_))
+    }
 }
 
 /// Retries `operation` for as long as it fails because the disk is full, blocking the current

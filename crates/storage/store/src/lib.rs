@@ -29,6 +29,8 @@ pub mod memory;
 mod overlay;
 mod replacement;
 mod rows;
+mod scrub;
+pub mod stub;
 pub mod typed;
 mod view;
 
@@ -44,6 +46,7 @@ pub use layer::{Layer, LayerCursor};
 pub use overlay::Overlay;
 pub use replacement::Replacement;
 pub use rows::CheckedRows;
+pub use scrub::{Scrubbed, Scrubber};
 pub use view::{Cursor, Row, Txn, View};
 
 use std::ops::Range;
@@ -147,6 +150,16 @@ pub trait Store: View + Clone + Send + Sync + 'static {
     /// Allows the store to keep the values of [`BODY_TABLE`] in separate files, which older versions
     /// cannot read. This has no effect on the results of reads.
     fn enable_body_files(&self) {}
+
+    /// Allows the store to keep an outline of each row that it moves to a file, which older versions
+    /// cannot read. If such a row is damaged, reads return a [`stub`] instead of an error.
+    fn enable_stubs(&self, _describe: stub::Describe) {}
+
+    /// Starts a pass over the store's files.
+    fn scrubber(&self) -> Box<dyn Scrubber> {
+        let (store, damage) = (self.clone(), None);
+        Box::new(scrub::Scan { store, damage })
+    }
 
     /// Frees the disk space of the rows that [`replace_range`](Self::replace_range) has removed
     /// from `range`. This method blocks.

@@ -27,7 +27,10 @@ pub use self::cursor::MemoryCursor;
 pub use self::fault::{Fault, Operation};
 use self::gate::Gate;
 use self::state::{Rows, State};
-use crate::{Change, CheckedRows, Replacement, Store, StoreError, View, Write, WriteBatch};
+use crate::scrub::Scan;
+use crate::{
+    Change, CheckedRows, Replacement, Scrubber, Store, StoreError, View, Write, WriteBatch,
+};
 
 /// Default limit on the size of unflushed batches, in bytes.
 const MEMTABLE_BYTES: usize = 8 << 20;
@@ -99,6 +102,27 @@ impl MemoryStore {
         self.preparing.set_closed(is_held);
     }
 
+    /// Returns the rows that are certain to survive a crash.
+    pub fn flushed(&self) -> MemorySnapshot {
+        let rows = Arc::new(self.state.lock().durable.clone());
+        MemorySnapshot { rows }
+    }
+
+    /// Simulates a disk that returns `value` for a row from now on. Returns `false`, and has no
+    /// effect, unless the current value of the row has been flushed.
+    pub fn alter(&self, key: &[u8], value: Bytes) -> bool {
+        self.state.lock().alter(key, value)
+    }
+
+    /// Simulates permanent damage to a table file, which a scrub finds before any reader does.
+    pub fn damage_table(&self) {
+        self.state.lock().has_damaged_table = true;
+    }
+
+    pub fn has_damaged_table(&self) -> bool {
+        self.state.lock().has_damaged_table
+    }
+
     fn rows(&self) -> Result<Arc<Rows>, StoreError> {
         Ok(Arc::clone(&self.state.lock().open()?.live))
     }
@@ -164,6 +188,12 @@ impl Store for MemoryStore {
             let mut state = state.lock();
             state.run(Operation::ReplaceRange, |state| state.replace(range, puts))
         }))
+    }
+
+    fn scrubber(&self) -> Box<dyn Scrubber> {
+        let damage = self.has_damaged_table().then(|| "injected fault".into());
+        let store = self.clone();
+        Box::new(Scan { store, damage })
     }
 
     fn memory_bytes(&self) -> u64 {

@@ -136,4 +136,10 @@ impl<V: View> Txn for Overlay<'_, V> {
         }
         self.pending.write(write);
     }
+
+    fn write_copy(&mut self, write: Write, fields: &[u8]) {
+        self.digest.put(&write.key, fields);
+        self.digest.length(write.change.bytes());
+        self.pending.write(write);
+    }
 }

@@ -74,6 +74,10 @@ pub trait Cursor {
 pub trait Txn: View {
     fn write(&mut self, write: Write);
 
+    /// Writes a row that contains a copied message body, which is a [stub](crate::stub) on some
+    /// replicas. The digest covers `fields`, which must be the rest of the row, and the row's length.
+    fn write_copy(&mut self, write: Write, fields: &[u8]);
+
     fn put(&mut self, key: &[u8], value: &[u8]) {
         self.put_bytes(key, Bytes::copy_from_slice(value));
     }

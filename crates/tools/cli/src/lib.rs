@@ -26,6 +26,7 @@ mod queue;
 mod quorum;
 mod reference;
 mod resource;
+mod scrub;
 mod secure;
 mod shard;
 mod shell;
@@ -56,6 +57,8 @@ pub enum Command {
     Cluster(cluster::ClusterArguments),
     /// Recover shards that have lost their majority
     Shard(shard::ShardArguments),
+    /// Verify the data on every member, and repair what is damaged
+    Scrub(scrub::ScrubArguments),
     /// Finish a rolling upgrade
     Upgrade(upgrade::UpgradeArguments),
     /// Create, inspect, change and delete queues, and send and receive messages
@@ -87,6 +90,7 @@ impl Command {
             Command::Node(arguments) => node::run(arguments),
             Command::Cluster(arguments) => cluster::run(arguments),
             Command::Shard(arguments) => shard::run(arguments),
+            Command::Scrub(arguments) => scrub::run(arguments),
             Command::Upgrade(arguments) => upgrade::run(arguments),
             Command::Queue(arguments) => queue::run(arguments),
             Command::Message(arguments) => message::run(arguments),

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
-use squorum_backup::{ChunkReference, Digest, Group, Manifest, Skeleton, chunk, manifest};
-use squorum_types::GroupId;
+use squorum_backup::{ChunkReference, Digest, Group, Manifest, Skeleton, StubRow, chunk, manifest};
+use squorum_types::{GroupId, Timestamp};
 use tokio::task::JoinHandle;
 
 use crate::lock::{Lock, Purpose};
@@ -25,6 +25,11 @@ pub struct Created {
     pub written_bytes: u64,
 }
 
+/// Maximum number of moments that a backup captures in order to get past damaged data.
+const ATTEMPTS_MAX: u32 = 3;
+/// Maximum number of damaged messages that a manifest names.
+const NAMED_STUBS_MAX: usize = 10_000;
+
 /// Copies the source's missing chunks to the repository, and then writes the manifest. Progress is
 /// measured in messages.
 pub fn create(
@@ -38,36 +43,27 @@ pub fn create(
         true => BTreeMap::new(),
         false => repository.chunk_sizes()?,
     };
-    let capture = source.capture()?;
-    progress.start(capture.messages);
     let mut writer = Writer {
         repository,
         stored,
         skeleton: Skeleton::default(),
+        stubs: Vec::new(),
         uploads: VecDeque::new(),
         written_bytes: 0,
     };
-    let mut groups = Vec::new();
-    for (group, position) in (0..).map(GroupId).zip(capture.positions) {
-        let (mut chunks, mut next) = (Vec::new(), Some(Bytes::new()));
-        while let Some(start) = next {
-            let page = source.list(group, &start)?;
-            for (start, reference) in page.chunks {
-                writer.add(group, &reference, || source.read(group, &start))?;
-                progress.advance(reference.messages.into());
-                chunks.push(reference);
+    let mut attempt = 1;
+    let manifest = loop {
+        match writer.copy(source, progress) {
+            Ok((_, true)) | Err(RepositoryError::DamagedReplica(_)) if attempt < ATTEMPTS_MAX => {
+                progress.note("Starting again, because the cluster is repairing damaged data.");
+                attempt += 1;
             }
-            next = page.next;
+            copied => break copied?.0,
         }
-        let position = Some(position);
-        groups.push(Group { position, chunks });
-    }
+    };
     writer.wait_for_uploads(0)?;
-
-    let outline = writer.skeleton.outline().map_err(RepositoryError::other)?;
-    let manifest = outline.manifest(capture.taken_at, capture.is_salvaged, groups);
     let file = manifest::encode(&manifest);
-    let id = BackupId::new(capture.taken_at, &file);
+    let id = BackupId::new(Timestamp(manifest.taken_at_ms), &file);
     let written_bytes = writer.written_bytes + file.len() as u64;
     lock.check()?;
     repository
@@ -85,11 +81,44 @@ struct Writer<'a> {
     /// The size of each chunk that the repository has or is about to have.
     stored: BTreeMap<Digest, u64>,
     skeleton: Skeleton,
+    stubs: Vec<StubRow>,
     uploads: VecDeque<JoinHandle<Result<(), RepositoryError>>>,
     written_bytes: u64,
 }
 
 impl Writer<'_> {
+    /// Captures a moment and copies its chunks. Returns its manifest, and `true` if a later moment
+    /// would lack fewer message bodies.
+    fn copy(
+        &mut self,
+        source: &mut dyn Source,
+        progress: &dyn Progress,
+    ) -> Result<(Manifest, bool), RepositoryError> {
+        let capture = source.capture()?;
+        progress.start(capture.messages);
+        (self.skeleton, self.stubs) = Default::default();
+        let (mut groups, mut is_outdated) = (Vec::new(), false);
+        for (group, position) in (0..).map(GroupId).zip(capture.positions) {
+            let (mut chunks, mut next) = (Vec::new(), Some(Bytes::new()));
+            while let Some(start) = next {
+                let page = source.list(group, &start)?;
+                for (start, reference) in page.chunks {
+                    self.add(group, &reference, || source.read(group, &start))?;
+                    progress.advance(reference.messages.into());
+                    chunks.push(reference);
+                }
+                is_outdated |= page.is_outdated;
+                next = page.next;
+            }
+            let position = Some(position);
+            groups.push(Group { position, chunks });
+        }
+        let outline = self.skeleton.outline().map_err(RepositoryError::other)?;
+        let mut manifest = outline.manifest(capture.taken_at, capture.is_salvaged, groups);
+        manifest.damaged_messages = self.stubs.iter().map(|it| outline.describe(it)).collect();
+        Ok((manifest, is_outdated))
+    }
+
     /// Adds a chunk to the backup. `read` is only called if the contents are needed.
     fn add(
         &mut self,
@@ -98,9 +127,10 @@ impl Writer<'_> {
         read: impl FnOnce() -> Result<Bytes, RepositoryError>,
     ) -> Result<(), RepositoryError> {
         let digest = Digest::of_reference(reference);
-        let is_new = self.stored.insert(digest, reference.bytes) != Some(reference.bytes);
+        let is_new = self.stored.get(&digest) != Some(&reference.bytes);
         let is_in_skeleton = Skeleton::needs(group, reference);
-        if !is_new && !is_in_skeleton {
+        let names_stubs = reference.stubs > 0 && self.stubs.len() < NAMED_STUBS_MAX;
+        if !is_new && !is_in_skeleton && !names_stubs {
             return Ok(());
         }
         let contents = read()?;
@@ -112,7 +142,13 @@ impl Writer<'_> {
                 .add(group, contents.clone())
                 .map_err(RepositoryError::other)?;
         }
+        if names_stubs {
+            let stubs = chunk::stubs(group, contents.clone()).map_err(RepositoryError::other)?;
+            self.stubs.extend(stubs);
+            self.stubs.truncate(NAMED_STUBS_MAX);
+        }
         if is_new {
+            self.stored.insert(digest, reference.bytes);
             self.wait_for_uploads(TRANSFERS_MAX - 1)?;
             self.written_bytes += reference.bytes;
             let objects = self.repository.objects.clone();

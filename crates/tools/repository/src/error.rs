@@ -31,6 +31,9 @@ pub enum RepositoryError {
     Locked(String, &'static str),
     #[error("the lock on {0} could not be renewed in time, so nothing more was changed")]
     LockLost(String),
+    /// The node that was being read has stopped because of damage. Another node may take over.
+    #[error("{0}")]
+    DamagedReplica(String),
     /// The cluster or the data directories reported an error.
     #[error(transparent)]
     Other(Box<dyn Error + Send + Sync>),

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use futures::{StreamExt, TryStreamExt, stream};
-use squorum_backup::{ChunkReference, Digest, manifest};
+use squorum_backup::{ChunkReference, Digest, Manifest, manifest};
 use squorum_types::Timestamp;
 
 use crate::lock::{Lock, Purpose};
@@ -14,7 +14,8 @@ use crate::{BackupId, Location, Progress, Repository, RepositoryError};
 const DELETIONS_MAX: usize = 16;
 
 /// Selects the backups to keep. A backup is kept if any rule selects it, or if there are no rules.
-/// The newest backup of each cluster is always kept, and so is any backup that a user has named.
+/// The newest backup of each cluster is always kept, and so are the newest one that lacks no message
+/// body and any backup that a user has named.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Retention {
     /// Keeps this many of the newest backups.
@@ -98,12 +99,18 @@ fn plan(repository: &Repository, retention: Retention) -> Result<Plan, Repositor
     let generated = &ids[ids.partition_point(|id| !id.is_generated())..];
     let expired = &generated[..retention.expired(generated)];
     let mut unused = repository.chunk_sizes()?;
-    let (mut kept, mut deleted, mut clusters) = (Vec::new(), Vec::new(), BTreeSet::new());
+    let (mut kept, mut deleted) = (Vec::new(), Vec::new());
+    let (mut clusters, mut intact_clusters) = (BTreeSet::new(), BTreeSet::new());
+    let mut is_newest = |it: &Manifest| {
+        let is_intact = manifest::stubs(it) == 0;
+        let is_newest_intact = is_intact && intact_clusters.insert(it.cluster_id.clone());
+        clusters.insert(it.cluster_id.clone()) || is_newest_intact
+    };
     for id in ids.iter().rev() {
         let is_expired = expired.binary_search(id).is_ok();
         // After a disaster, the backups of the new cluster must not displace those of the lost one.
         let manifest = match repository.manifest(id) {
-            Ok(manifest) if clusters.insert(manifest.cluster_id.clone()) || !is_expired => manifest,
+            Ok(manifest) if is_newest(&manifest) || !is_expired => manifest,
             Ok(_) | Err(RepositoryError::Damaged { .. }) if is_expired => {
                 deleted.push(id.clone());
                 continue;

@@ -10,7 +10,7 @@ use crate::RepositoryError;
 
 /// Supplies the chunks of all groups as they were at one moment.
 pub trait Source {
-    /// Fixes the moment. This is called once, before the other methods.
+    /// Fixes the moment. This is called before the other methods, and again to start over.
     fn capture(&mut self) -> Result<Capture, RepositoryError>;
 
     /// Lists some of a group's chunks, beginning at the key `start`.
@@ -36,6 +36,8 @@ pub struct ChunkPage {
     pub chunks: Vec<(Bytes, ChunkReference)>,
     /// The key at which the next page begins, or `None` if this is the last page.
     pub next: Option<Bytes>,
+    /// Whether the chunks lack a message body that a later moment would not lack.
+    pub is_outdated: bool,
 }
 
 /// A source that reads from state stores in this process.
@@ -77,8 +79,11 @@ impl<V: View> Source for LocalSource<V> {
         };
         let chunks = vec![(piece.start.clone(), piece.reference())];
         self.last = Some((group, piece));
-        let next = Some(next);
-        Ok(ChunkPage { chunks, next })
+        Ok(ChunkPage {
+            chunks,
+            next: Some(next),
+            is_outdated: false,
+        })
     }
 
     fn read(&mut self, group: GroupId, start: &Bytes) -> Result<Bytes, RepositoryError> {

@@ -155,6 +155,8 @@ pub struct History {
     /// The periods in which a fault may have made single shards unavailable. They are recorded only
     /// for clusters with a replication factor, which keep serving the other shards.
     pub outages: Vec<Interval>,
+    /// The IDs of the messages that were damaged on some replica. A receive may skip them.
+    pub damaged: BTreeSet<String>,
 }
 
 /// A history that is shared by all clients. Clones refer to the same history.

@@ -11,7 +11,7 @@ use clap::{Parser, ValueEnum};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use squorum_simulation::oracle::Rule;
-use squorum_simulation::queues::{partial, scale};
+use squorum_simulation::queues::{damage, partial, scale};
 use squorum_simulation::world::MACHINES_MAX;
 use squorum_simulation::{Trace, assertions, backups, ledger, queues, threads};
 use tracing_subscriber::EnvFilter;
@@ -67,6 +67,8 @@ enum Layer {
     Backlog,
     /// Slow nodes, cut links, long round trips and stop permits
     Partial,
+    /// Damaged message bodies, logs and tables
+    Damage,
     /// The traffic between the nodes of a cluster without clients
     Idle,
 }
@@ -80,6 +82,7 @@ impl Layer {
             Layer::Scale => "scale",
             Layer::Backlog => "backlog",
             Layer::Partial => "partial",
+            Layer::Damage => "damage",
             Layer::Idle => "idle",
         }
     }
@@ -154,6 +157,7 @@ fn run(seed: u64, arguments: &Arguments) -> anyhow::Result<()> {
         Layer::Scale => scale::run(seed, arguments.nodes, trace),
         Layer::Backlog => scale::backlog::run(seed, trace),
         Layer::Partial => partial::run(seed, trace),
+        Layer::Damage => damage::run(seed, trace),
         Layer::Idle => scale::idle::run(seed, arguments.nodes.unwrap_or(MACHINES_MAX), trace),
     };
     report.violations.extend(threads::violation());

@@ -1,12 +1,15 @@
 //! Checks that replicas at the same log position have identical state.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::ops::Range;
 
 use bytes::Bytes;
 use squorum_consensus::testing::Position;
 use squorum_consensus::{FIRST_STATE_BYTE, group_key_range};
+use squorum_queue::can_hold_stub;
 use squorum_store::memory::MemoryStore;
-use squorum_store::{StoreError, View, digest_range};
+use squorum_store::{Cursor, StoreError, View, digest_range};
 use squorum_types::GroupId;
 
 use crate::Trace;
@@ -25,6 +28,8 @@ pub(crate) struct Replicas {
     terms: BTreeSet<(GroupId, u64)>,
     /// For each Raft group, the term of every index at which a replica was seen.
     applied: BTreeMap<GroupId, BTreeMap<u64, u64>>,
+    /// Whether a replica may have a stub in place of a body.
+    pub(crate) allows_stubs: bool,
 }
 
 /// The state of one machine's replica of a Raft group.
@@ -45,6 +50,7 @@ impl Replicas {
             snapshots: 0,
             terms: BTreeSet::new(),
             applied: BTreeMap::new(),
+            allows_stubs: false,
         }
     }
 
@@ -86,7 +92,8 @@ impl Replicas {
         for group in self.groups.clone() {
             let mut replicas: Vec<(&str, Replica)> = Vec::new();
             for machine in machines.iter().filter(|machine| holds(machine, group)) {
-                let b = read(machine, group).map_err(|error| violation(error.to_string()))?;
+                let b = read(machine, group, self.allows_stubs);
+                let b = b.map_err(|error| violation(error.to_string()))?;
                 self.record_event(machine.number(), group, b.position);
                 self.check_history(machine.name, group, b.position)
                     .map_err(violation)?;
@@ -146,7 +153,7 @@ impl Replicas {
     pub(crate) fn absorb_into(&self, trace: &Trace, machines: &[Machine]) {
         for machine in machines {
             for group in &self.groups {
-                if let Ok(replica) = read(machine, *group) {
+                if let Ok(replica) = read(machine, *group, false) {
                     trace.absorb(replica.digest);
                 }
             }
@@ -166,17 +173,33 @@ impl Replicas {
 /// Returns `true` if a machine stores any replicated state of `group`.
 pub(crate) fn has_state(machine: &Machine, group: GroupId) -> bool {
     let empty = digest_range(&MemoryStore::new(), &[0][..]..&[1][..]).ok();
-    read(machine, group).is_ok_and(|it| it.position.applied.is_some() || Some(it.digest) != empty)
+    let replica = read(machine, group, false);
+    replica.is_ok_and(|it| it.position.applied.is_some() || Some(it.digest) != empty)
 }
 
-fn read(machine: &Machine, group: GroupId) -> Result<Replica, StoreError> {
+fn read(machine: &Machine, group: GroupId, allows_stubs: bool) -> Result<Replica, StoreError> {
     let store = machine.store();
     let range = group_key_range(group);
     let first_state_key = [&range.start[..], &[FIRST_STATE_BYTE]].concat();
     let applied_key = [&range.start[..], &[0, 1]].concat();
+    let state = &first_state_key[..]..&range.end[..];
+    let digest = match allows_stubs {
+        true => digest_without_bodies(&store, state)?,
+        false => digest_range(&store, state)?,
+    };
     Ok(Replica {
         applied: store.get(&applied_key)?.unwrap_or_default(),
         position: Position::read(&store, group)?,
-        digest: digest_range(&store, &first_state_key[..]..&range.end[..])?,
+        digest,
     })
+}
+
+/// Computes a digest that covers only the length of the rows that can hold a stub.
+fn digest_without_bodies(store: &impl View, range: Range<&[u8]>) -> Result<u64, StoreError> {
+    let (mut cursor, mut hasher) = (store.scan(range)?, DefaultHasher::new());
+    while let Some((key, value)) = cursor.next()? {
+        let covered = (!can_hold_stub(key)).then_some(value);
+        (key, value.len(), covered).hash(&mut hasher);
+    }
+    Ok(hasher.finish())
 }

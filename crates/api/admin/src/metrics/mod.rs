@@ -22,6 +22,7 @@ mod process;
 mod push;
 mod queues;
 mod requests;
+mod scrub;
 
 use std::fmt;
 use std::time::Duration;
@@ -137,6 +138,9 @@ impl Collector for Scrape {
                 placement::write(&mut encoder, placement)?;
             }
             log::write(&mut encoder, node)?;
+            if let Some(report) = &node.scrub {
+                scrub::write(&mut encoder, report)?;
+            }
             queues::write(&mut encoder, node)?;
             encryption::write(&mut encoder, &node.encryption)?;
             by_queue::write(&mut encoder, &node.queues)?;

@@ -43,6 +43,8 @@ const SECTIONS: &[(&str, &str, &str)] = &[
          Except for the last two, they describe the whole cluster as one node sees it. A node that is cut \
          off considers most shards unavailable, so take the minimum over all nodes."),
     ("squorum_disk_free_bytes", "Disk, log and snapshots", ""),
+    ("squorum_scrub_completed_at_seconds", "Damaged data",
+        "These metrics are exported from feature level 14. See [Damaged data](../operate/damaged-data.md)."),
     ("squorum_messages", "Messages and commands",
         "Each node counts only the partitions that it leads, so sum `squorum_messages` \
          over all nodes to get the cluster total. Note that a partition is not included in \

@@ -74,6 +74,7 @@ fn observation() -> Observation {
             ..MessageTotals::default()
         },
         discards: Default::default(),
+        scrub: Some(Default::default()),
         encryption: EncryptionObservation {
             unreadable: vec![("arn:aws:sqs:us-east-1:000000000000:jobs".into(), 1)],
             ..Default::default()

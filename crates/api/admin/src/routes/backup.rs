@@ -135,11 +135,13 @@ pub(crate) async fn list_chunks(
             bytes: chunk.bytes,
             table: chunk.table,
             messages: chunk.messages,
+            stubs: chunk.stubs,
         });
         Ok(json(&ChunkList {
             chunks: chunks.collect(),
             next: page.next.map(hex::encode),
             applied_entries: node.backups.applied_entries(),
+            is_outdated: page.is_outdated,
         }))
     })
     .await

@@ -185,6 +185,7 @@ mod tests {
         NodeStatus {
             id: NodeId(id).to_string(),
             name: Some(name.to_owned()),
+            scrub: None,
             address: String::new(),
             state: NodeState::Alive,
             membership: MembershipStatus::Active,

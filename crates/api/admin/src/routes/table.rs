@@ -19,6 +19,7 @@ use squorum_admin_api::recovery::{RecoveryRequest, ShardRecoveryPlan};
 use squorum_admin_api::restore::{
     GroupProgress, RestoreFinished, RestoreNumber, RestoreStatus, RestoreStep,
 };
+use squorum_admin_api::scrub::{ScrubOverview, ScrubStarted, ScrubStep};
 use squorum_admin_api::session::Session as SessionReport;
 use squorum_admin_api::status::StatusReport;
 use squorum_admin_api::topic_match::{MatchRequest, TopicMatches};
@@ -36,7 +37,8 @@ use super::route::Rule::{
 use super::route::{CallHandler, Route};
 use super::{
     access, backup, functions, health, history, keys, messages, metrics, nodes, policy, problems,
-    queues, rebalance, recovery, restore, session, status, stop, topic_match, topics, upgrade,
+    queues, rebalance, recovery, restore, scrub, session, status, stop, topic_match, topics,
+    upgrade,
 };
 use crate::hosts::Hosts;
 
@@ -45,6 +47,7 @@ pub(crate) const CHANGE_MEMBERS: &str = "squorum:ChangeMembers";
 const PEEK_MESSAGES: &str = "squorum:PeekMessages";
 const BACKUP: &str = "squorum:Backup";
 const RESTORE: &str = "squorum:Restore";
+const SCRUB: &str = "squorum:Scrub";
 
 const ACCOUNT: Parameter = Text.named("{account}", "The 12-digit account ID.");
 const REGION: Parameter = Text.named("region", "The region. Defaults to `us-east-1`.");
@@ -78,6 +81,7 @@ pub(crate) fn sections() -> Vec<(&'static str, Vec<Route>)> {
         ("Topics and functions", topics()),
         ("Security", security()),
         ("Administration", administration()),
+        ("Scrubbing", scrubbing()),
         ("Backups", backups()),
     ]
 }
@@ -478,6 +482,23 @@ fn administration() -> Vec<Route> {
                 plan.")
             .request::<RecoveryRequest>()
             .response::<ShardRecoveryPlan>(),
+    ]
+}
+
+#[rustfmt::skip]
+fn scrubbing() -> Vec<Route> {
+    vec![
+        Route::get("/scrub", Cluster(GET_STATUS), scrub::overview)
+            .without_quorum()
+            .summary("Returns the progress of each member's scrubber, and lists the damaged messages.")
+            .details("See [Damaged data](../operate/damaged-data.md). The request fails with status \
+                409 below feature level 14.")
+            .response::<ScrubOverview>(),
+        Route::post("/scrub", Cluster(SCRUB), scrub::step)
+            .summary("Starts a scrub on every member.")
+            .details("A member that is in the middle of a pass finishes that pass first.")
+            .request::<ScrubStep>()
+            .response::<ScrubStarted>(),
     ]
 }
 

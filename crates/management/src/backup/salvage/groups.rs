@@ -4,25 +4,24 @@ use squorum_backup::Position;
 use squorum_cluster::ClusterRecord;
 use squorum_consensus::EntryLog;
 use squorum_meta::{SHARDS_MAX, read};
-use squorum_queue::shard_range;
-use squorum_store::{Cursor, StateStore, Store, StoreError, View, WriteBatch};
+use squorum_store::Store;
+use squorum_store::memory::MemoryStore;
 use squorum_types::{GroupId, ShardId};
 
-use super::choice::choose;
+use super::choice::{choose, is_deleted};
+use super::damage::{fill_stubs, verify};
 use super::replay::replay;
-use super::{SalvageError, SalvagedGroup, Survivor};
-
-/// Number of rows that are deleted at a time.
-const DELETE_ROWS: usize = 10_000;
+use super::{SalvageError, SalvageOptions, SalvagedGroup, Survivor};
 
 /// Returns the metadata group, followed by the shards.
 pub(super) fn salvage_groups<L: EntryLog>(
     survivors: &[Survivor<L>],
     record: &ClusterRecord,
+    options: &SalvageOptions,
     on_group: impl Fn(u32, u32),
 ) -> Result<Vec<SalvagedGroup>, SalvageError> {
     let missing = SalvageError::MissingGroup;
-    let meta = salvage_group(survivors, GroupId::META)?.ok_or(missing(GroupId::META))?;
+    let meta = salvage_group(survivors, options, GroupId::META)?.ok_or(missing(GroupId::META))?;
     let listed =
         read::cluster(&meta.store)?.map_or(record.shard_count, |it| it.total_shard_count());
     // The surviving metadata may be too old to list a shard that a survivor already has.
@@ -42,10 +41,12 @@ pub(super) fn salvage_groups<L: EntryLog>(
     for shard in (0..count).map(ShardId) {
         let group = GroupId::for_shard(shard);
         on_group(group.0, u32::from(count) + 1);
-        groups.push(match salvage_group(survivors, group)? {
-            Some(salvaged) => salvaged,
-            None if may_lose_shards => empty_shard(&groups[0].store, shard)?,
-            None => return Err(missing(group)),
+        groups.push(match salvage_group(survivors, options, group) {
+            Ok(Some(salvaged)) => salvaged,
+            Ok(None) if may_lose_shards => empty_shard(),
+            Ok(None) => return Err(missing(group)),
+            Err(SalvageError::Damaged { .. }) if options.skips_damaged_shards => empty_shard(),
+            Err(error) => return Err(error),
         });
     }
     Ok(groups)
@@ -53,18 +54,44 @@ pub(super) fn salvage_groups<L: EntryLog>(
 
 fn salvage_group<L: EntryLog>(
     survivors: &[Survivor<L>],
+    options: &SalvageOptions,
     group: GroupId,
 ) -> Result<Option<SalvagedGroup>, SalvageError> {
-    let Some(choice) = choose(survivors, group)? else {
-        return Ok(None);
+    let (mut damaged, mut first_damage) = (Vec::new(), None);
+    let replicas = survivors
+        .iter()
+        .enumerate()
+        .filter(|it| !is_deleted(it.1, group));
+    let mut has_stubs = vec![false; survivors.len()];
+    for (index, survivor) in replicas {
+        match verify(&survivor.store, group) {
+            Ok(has_stub) => has_stubs[index] = has_stub,
+            Err(error) if error.is_damage() => {
+                damaged.push(index);
+                first_damage.get_or_insert(SalvageError::Damaged {
+                    name: survivor.name.clone(),
+                    group,
+                    reason: error.to_string(),
+                });
+            }
+            Err(error) => return Err(survivor.unreadable(group, &error)),
+        }
+    }
+    let Some(choice) = choose(survivors, &damaged, group)? else {
+        return first_damage.map_or(Ok(None), Err);
     };
-    let (survivor, last) = (&survivors[choice.index], choice.last);
-    let replayed = replay(survivor, group, choice.applied, last);
-    replayed.map_err(|error| survivor.unreadable(group, &error))?;
+    let (store, last) = (&survivors[choice.index].store, choice.last);
+    let newest = &survivors[choice.log_index];
+    let replayed = replay(&newest.log, store, group, choice.applied, last);
+    replayed.map_err(|error| newest.unreadable(group, &error))?;
+    if has_stubs[choice.index] {
+        let sources = survivors.iter().map(|it| &it.store);
+        fill_stubs(store, group, sources.chain(&options.quarantined))?;
+    }
     Ok(Some(SalvagedGroup {
-        survivor: Some(choice.index),
+        survivor: Some(choice.log_index),
         current_survivors: choice.current,
-        store: survivor.store.clone(),
+        store: store.clone(),
         position: Position {
             term: last.term,
             index: last.index,
@@ -73,21 +100,11 @@ fn salvage_group<L: EntryLog>(
     }))
 }
 
-/// Creates an empty shard in `store`, which may have rows that an interrupted deletion left behind.
-fn empty_shard(store: &StateStore, shard: ShardId) -> Result<SalvagedGroup, StoreError> {
-    let (range, snapshot) = (shard_range(shard), store.snapshot());
-    let (mut rows, mut batch) = (snapshot.scan(&range.start..&range.end)?, WriteBatch::new());
-    while let Some((key, _)) = rows.next()? {
-        batch.delete(key);
-        if batch.len() == DELETE_ROWS {
-            store.commit(std::mem::take(&mut batch))?;
-        }
-    }
-    store.commit(batch)?;
-    Ok(SalvagedGroup {
+fn empty_shard() -> SalvagedGroup {
+    SalvagedGroup {
         survivor: None,
         current_survivors: Vec::new(),
-        store: store.clone(),
+        store: MemoryStore::new().handle(),
         position: Position::default(),
-    })
+    }
 }

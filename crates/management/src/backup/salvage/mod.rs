@@ -2,6 +2,7 @@
 //! written. This is the way back after a cluster has lost its majority.
 
 mod choice;
+mod damage;
 mod groups;
 mod replay;
 
@@ -28,6 +29,14 @@ pub struct Survivor<L> {
     pub store: StateStore,
 }
 
+#[derive(Debug, Default)]
+pub struct SalvageOptions {
+    /// Stores that nodes have set aside. They only serve to fill stubs.
+    pub quarantined: Vec<StateStore>,
+    /// Whether to leave out a shard of which no survivor has a readable replica.
+    pub skips_damaged_shards: bool,
+}
+
 /// The most recent state of each group that any survivor had, after the repairs.
 #[derive(Debug)]
 pub struct Salvaged {
@@ -43,7 +52,7 @@ pub struct Salvaged {
 #[derive(Debug)]
 pub struct SalvagedGroup {
     /// The index of the survivor that had the most recent log. If it is `None`, no survivor has a
-    /// replica of the shard, and the shard is empty.
+    /// readable replica of the shard, and the shard is empty.
     pub survivor: Option<usize>,
     /// The indexes of the survivors that have every entry of the group that they acknowledged.
     pub current_survivors: Vec<usize>,
@@ -74,6 +83,16 @@ pub enum SalvageError {
         group: GroupId,
         reason: String,
     },
+    #[error(
+        "no directory has an intact replica of {group}; in {name}, {reason}; add the directory of \
+         another node{}",
+        if group.shard().is_some() { ", or add --skip-damaged-shards to leave the shard out" } else { ", or restore a backup" }
+    )]
+    Damaged {
+        name: String,
+        group: GroupId,
+        reason: String,
+    },
     #[error("cannot combine the replicas: {0}")]
     Repair(#[from] FormatError),
 }
@@ -88,10 +107,11 @@ impl From<StoreError> for SalvageError {
 /// called with the index of each group and the number of groups, before that group is read.
 pub fn salvage<L: EntryLog>(
     survivors: &[Survivor<L>],
+    options: &SalvageOptions,
     on_group: impl Fn(u32, u32),
 ) -> Result<Salvaged, SalvageError> {
     let record = common_record(survivors)?;
-    let mut groups = salvage_groups(survivors, &record, on_group)?;
+    let mut groups = salvage_groups(survivors, &record, options, on_group)?;
     let store_of = |shard: ShardId| &groups[usize::from(shard.0) + 1].store;
     let meta_store = &groups[0].store;
     let mut meta = Meta::open(meta_store).map_err(StoreError::from)?;
@@ -148,7 +168,11 @@ pub fn salvage<L: EntryLog>(
 fn common_record<L>(survivors: &[Survivor<L>]) -> Result<ClusterRecord, SalvageError> {
     let mut first: Option<(&str, ClusterRecord)> = None;
     for Survivor { name, store, .. } in survivors {
-        let record = read_record(store)?.ok_or_else(|| SalvageError::NoCluster(name.clone()))?;
+        let record = match read_record(store) {
+            // The other survivors identify the cluster.
+            Err(error) if error.is_damage() && survivors.len() > 1 => continue,
+            record => record?.ok_or_else(|| SalvageError::NoCluster(name.clone()))?,
+        };
         let id = record.cluster_id;
         let (other, known) = first.get_or_insert((name, record));
         if known.cluster_id != id {

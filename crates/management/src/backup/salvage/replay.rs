@@ -1,4 +1,4 @@
-//! Applies a survivor's log to its copy of the state.
+//! Applies a survivor's log to a copy of the state.
 
 use prost::Message;
 use squorum_consensus::{EntryLog, proposal_of};
@@ -6,10 +6,8 @@ use squorum_log::LogId;
 use squorum_meta::Meta;
 use squorum_proto::{meta, queue};
 use squorum_queue::{Limits, Shard};
-use squorum_store::Overlay;
+use squorum_store::{Overlay, StateStore};
 use squorum_types::GroupId;
-
-use super::Survivor;
 
 /// Amount of log that is read and applied at a time.
 const REPLAY_BYTES: usize = 8 << 20;
@@ -17,7 +15,8 @@ const REPLAY_BYTES: usize = 8 << 20;
 /// Applies the rest of the log. This includes entries that the survivor did not know to be
 /// committed, because the lost leader may already have acknowledged them.
 pub(super) fn replay<L: EntryLog>(
-    Survivor { log, store, .. }: &Survivor<L>,
+    log: &L,
+    store: &StateStore,
     group: GroupId,
     applied: Option<LogId>,
     last: LogId,

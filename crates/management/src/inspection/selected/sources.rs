@@ -7,9 +7,7 @@ use std::collections::BTreeMap;
 
 use crate::inspection::Inspector;
 use futures::future::{join_all, try_join_all};
-use prost::Message;
 use squorum_proto::gateway::{MessageSource, MessageSources, ReadSourcesRequest};
-use squorum_proto::queue::MessageEnvelope;
 use squorum_queue::find_message;
 use squorum_store::{StateStore, Store};
 use squorum_types::service::{QueueInfo, ServiceError};
@@ -108,8 +106,7 @@ impl Inspector {
                 if let Some(message) = find_message(&view, shard, partition, seq)? {
                     let id = with_ids.then(|| id_and_group(&message)).flatten();
                     let id = id.map(|(id, _)| id.to_string()).unwrap_or_default();
-                    let envelope = MessageEnvelope::decode(message.envelope).unwrap_or_default();
-                    let arn = envelope.dead_letter_source;
+                    let arn = message.fields().unwrap_or_default().dead_letter_source;
                     messages.push(MessageSource { seq, arn, id });
                 }
             }

@@ -17,6 +17,7 @@ use squorum_types::{
 use tokio::time::Instant;
 
 use super::ReceiveParams;
+use super::encrypted::ONLY_STUBS;
 use crate::encryption::{DecryptError, id_and_group};
 use crate::error::internal;
 use crate::operations::Gateway;
@@ -39,8 +40,8 @@ const ARRIVAL_PAUSE: Duration = Duration::from_millis(1);
 #[derive(Default)]
 struct Decrypted {
     readable: Vec<ReceivedMessage>,
-    /// The messages whose key is unavailable. In a FIFO queue, this also includes the later
-    /// messages in the same groups.
+    /// The stubs, and the messages whose key is unavailable. In a FIFO queue, this also includes the
+    /// later messages in the same groups.
     unreadable: Vec<proto::DeliveryReference>,
     key_error: Option<ServiceError>,
     corruption: Option<DecryptError>,
@@ -83,7 +84,9 @@ impl Gateway {
         // From this point on, an early return drops `delivery`, which undoes the receive unless it
         // has been confirmed.
         let delivery = Delivery::new(decrypted.readable, receive);
-        if let Some(error) = &decrypted.key_error {
+        let has_unreadable = !decrypted.unreadable.is_empty();
+        let skipped = decrypted.key_error.or(has_unreadable.then_some(ONLY_STUBS));
+        if let Some(error) = &skipped {
             if !self.can_defer() {
                 return Err(error.clone());
             }
@@ -93,7 +96,7 @@ impl Gateway {
         let corruption = decrypted
             .corruption
             .map(|error| internal(&error.to_string()));
-        match decrypted.key_error.or(corruption) {
+        match skipped.or(corruption) {
             _ if !delivery.messages.is_empty() => Ok(Some(delivery)),
             Some(error) => {
                 delivery.confirm();
@@ -161,6 +164,10 @@ impl Gateway {
                     blocked_groups.extend(id_and_group(&message).map(|(_, group)| group));
                     decrypted.unreadable.push(reference);
                     decrypted.key_error = Some(error);
+                }
+                Err(DecryptError::Damaged) => {
+                    blocked_groups.extend(id_and_group(&message).map(|(_, group)| group));
+                    decrypted.unreadable.push(reference);
                 }
                 // A corrupt message must not prevent the other messages from being delivered, so we
                 // skip it. The corrupt message is received again each time its visibility timeout

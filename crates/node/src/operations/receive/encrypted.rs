@@ -1,4 +1,4 @@
-//! Keeps receives working while some messages cannot be decrypted.
+//! Keeps receives working while some messages cannot be decrypted, or have a damaged body.
 //!
 //! Only the gateway can detect that a message is unreadable. By that time, the shard has already
 //! incremented the message's receive count. The gateway handles this in three steps:
@@ -37,6 +37,11 @@ pub(super) const SKIP_TIME: Duration = Duration::from_secs(1);
 /// If a message cannot be decrypted, the gateway restores its receive count. If the message stayed
 /// visible in the meantime, other receives could increase the count beyond `maxReceiveCount`.
 pub(super) const HOLD_SECONDS: u32 = 10;
+
+/// The result of a receive from one partition that returned nothing but stubs. Clients never see it.
+pub(super) const ONLY_STUBS: ServiceError = ServiceError::Unavailable {
+    reason: "the next messages are damaged",
+};
 
 pub(super) fn is_key_error(error: &ServiceError) -> bool {
     matches!(

@@ -30,7 +30,7 @@ use squorum_types::service::{Delivery, QueueInfo, ReceiveRequest, ServiceError};
 use squorum_types::{DeduplicationHash, PartitionId};
 use tokio::time::Instant;
 
-use self::encrypted::{HOLD_SECONDS, SKIP_TIME, is_key_error};
+use self::encrypted::{HOLD_SECONDS, ONLY_STUBS, SKIP_TIME, is_key_error};
 pub(crate) use self::trust::ReadinessTrust;
 pub(crate) use self::turns::Turns;
 use crate::operations::Gateway;
@@ -120,6 +120,7 @@ impl Gateway {
         let delivery = loop {
             match self.receive_once(queue, params, deadline).await {
                 Err(error) if is_key_error(&error) && self.can_defer() => skipped = Some(error),
+                Err(error) if error == ONLY_STUBS => {}
                 received => break received?,
             }
             let now = Instant::now();

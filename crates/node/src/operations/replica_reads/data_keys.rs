@@ -7,6 +7,7 @@ use std::time::Duration;
 use squorum_proto::gateway::{DataKeyScan, DataKeyUse, TransferMark};
 use squorum_queue::backup::Summary;
 use squorum_queue::scan_envelopes;
+use squorum_store::stub::is_stub;
 use squorum_store::{StoreError, View};
 use squorum_types::ShardId;
 
@@ -30,8 +31,10 @@ impl DataKeyScanner {
         shard: ShardId,
     ) -> Result<DataKeyScan, StoreError> {
         let started_at = *self.started_at.get_or_insert_with(std::time::Instant::now);
-        let mut counts = BTreeMap::new();
+        let (mut counts, mut has_stub) = (BTreeMap::new(), false);
         let scanned = scan_envelopes(view, shard, |envelope| {
+            // A stub does not show which key its body needs once it has been repaired.
+            has_stub |= is_stub(&envelope);
             if let Some(name) = kms_data_key_of(envelope) {
                 *counts.entry(name).or_default() += 1;
             }
@@ -52,7 +55,7 @@ impl DataKeyScanner {
             keys: keys
                 .map(|(name, messages)| DataKeyUse { name, messages })
                 .collect(),
-            is_complete: scanned.is_continue(),
+            is_complete: scanned.is_continue() && !has_stub,
             outboxes: outboxes.iter().map(|(to, it)| mark(to, it.start)).collect(),
             inboxes: inboxes
                 .iter()

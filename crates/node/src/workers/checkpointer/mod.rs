@@ -17,7 +17,7 @@
 //!
 //! When disk space is low, checkpoints run more often, and the log retains only the entries that
 //! are still being sent to followers. The store also reclaims the space of deleted messages
-//! immediately.
+//! immediately. The log retains no entries at all while one of its segments is damaged.
 
 mod history;
 mod start;
@@ -85,11 +85,12 @@ impl Checkpointer {
             let health = self.log.health();
             let grown = health.written_bytes - written_at_last;
             let is_low_on_space = lacks_space || self.level() > SpaceLevel::Plenty;
-            let interval = match is_low_on_space {
+            let is_damaged = health.damaged_segments > 0;
+            let interval = match is_low_on_space || is_damaged {
                 true => self.options.interval.min(EARLY_INTERVAL),
                 false => self.options.interval,
             };
-            let old = (grown > 0 || lacks_space) && last.elapsed() >= interval;
+            let old = (grown > 0 || lacks_space || is_damaged) && last.elapsed() >= interval;
             if grown < self.options.log_bytes && !old {
                 continue;
             }
@@ -139,8 +140,12 @@ impl Checkpointer {
         let indexes = marks.iter().map(|(group, mark)| (group.id(), mark));
         let indexes = indexes.chain([(meta.id(), &meta_mark)]);
         let indexes = indexes.filter_map(|(id, mark)| Some((id, mark.index()?)));
-        let old = history.record(written_bytes, indexes.collect());
-        let old = old.unwrap_or_default();
+        let indexes = BTreeMap::from_iter(indexes);
+        let old = history.record(written_bytes, indexes.clone());
+        let old = match self.log.health().damaged_segments {
+            0 => old.unwrap_or_default(),
+            _ => indexes,
+        };
         let purge_index = |group| old.get(&group).copied();
         let mark = with_purge_limit(meta, meta_mark, purge_index(meta.id()), is_low_on_space);
         finish(meta, mark).await?;

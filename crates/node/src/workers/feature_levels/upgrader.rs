@@ -5,13 +5,14 @@ use futures::future::join_all;
 use squorum_cluster::{ClusterPeers, ObservedMember, all_have_stored, stopped, straggler};
 use squorum_consensus::{ApplyOn, RaftTransport};
 use squorum_meta::{Command, FeatureLevel};
-use squorum_store::{StateStore, Store};
+use squorum_store::StateStore;
 use squorum_types::Feature;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use super::shards::raise;
 use crate::proposals::MetaHandle;
+use crate::replicas::StorageFormats;
 use crate::shards::feature_levels;
 use crate::shards::{ShardHandle, Shards};
 
@@ -28,6 +29,7 @@ pub(crate) struct LevelUpgrader {
     pub(crate) shards: Shards,
     pub(crate) members: ClusterPeers,
     pub(crate) store: StateStore,
+    pub(crate) formats: StorageFormats,
     pub(crate) transport: Arc<RaftTransport>,
     /// The highest feature level that this binary supports.
     pub(crate) supported: u32,
@@ -65,9 +67,8 @@ impl LevelUpgrader {
         }
         let stored = &self.meta.stored_level;
         stored.store(level, &self.store, self.apply_on).await;
-        if Feature::BodyFiles.is_enabled_at(stored.get()) {
-            self.store.enable_body_files();
-        }
+        self.formats.enable(stored.get());
+        self.formats.mark_known();
         let (node, membership) = (self.members.node_id(), self.members.membership.get());
         let is_lagging = |shard: &&ShardHandle| match shard.replica() {
             Some(replica) => *replica.feature_level.borrow() < level,

@@ -8,9 +8,8 @@
 
 use std::sync::Arc;
 
-use prost::Message;
 use squorum_meta::QueueKey;
-use squorum_proto::queue::{MessageEnvelope, Unrouted};
+use squorum_proto::queue::Unrouted;
 use squorum_queue::StoredMessage;
 use squorum_types::service::{MoveFailure, QueueInfo, ServiceError};
 use squorum_types::{QueueArn, QueueId};
@@ -65,7 +64,6 @@ impl TaskStep<'_> {
 
 /// Returns the name of the queue from which `message` was dead-lettered.
 fn source_of(message: &StoredMessage) -> Option<QueueKey> {
-    let envelope = MessageEnvelope::decode(message.envelope.clone()).ok()?;
-    let arn = QueueArn::parse(&envelope.dead_letter_source)?;
+    let arn = QueueArn::parse(&message.fields()?.dead_letter_source)?;
     Some(QueueKey::from(&arn))
 }

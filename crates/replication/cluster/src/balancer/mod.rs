@@ -7,7 +7,8 @@
 //! A wrong wall clock suggests a faulty machine, so the balancer moves leadership away from a
 //! member whose clock is wrong, and never to it. That member leads again when its clock is
 //! corrected, or when no other member can lead. A member in standby is never chosen as a leader
-//! either, because it has stopped replicating. Neither is a member that is impaired or recovering.
+//! either, because it has stopped replicating. Neither is a member that is impaired or recovering,
+//! or one whose damaged state store might stop it while it sends a snapshot.
 
 mod steadiness;
 #[cfg(test)]
@@ -37,6 +38,11 @@ pub trait Leaderships: Send + Sync + 'static {
     /// Returns the groups for which this node is the active leader, ordered by ID. Returns an empty
     /// list if the node is not currently allowed to transfer leadership.
     fn led(&self) -> Vec<LedGroup>;
+
+    /// Returns `true` if this node has found damage that only a rebuild can repair.
+    fn has_store_damage(&self) -> bool {
+        false
+    }
 
     /// Transfers the leadership of a group. Completes when the target node is the leader or the
     /// transfer has failed.
@@ -72,9 +78,12 @@ impl<L: Leaderships> Balancer<L> {
     fn members(&self) -> Vec<NodeId> {
         let members = plan::leaders(&self.membership.get());
         let wrong = self.clocks.skewed_members();
-        let is_standby = |node: NodeId| self.view.report(node).is_some_and(|it| it.is_standby());
+        let is_unfit = |node: NodeId| match self.view.report(node) {
+            Some(report) => report.is_standby() || report.has_store_damage(),
+            None => node == self.view.node() && self.leaderships.has_store_damage(),
+        };
         let eligible = members.iter();
-        let eligible = eligible.filter(|member| !wrong.contains(member) && !is_standby(**member));
+        let eligible = eligible.filter(|member| !wrong.contains(member) && !is_unfit(**member));
         let eligible: Vec<_> = eligible.copied().collect();
         if eligible.is_empty() {
             members

@@ -227,6 +227,7 @@ mod tests {
             space: None,
             shard_sizes: Vec::new(),
             push: None,
+            scrub: None,
         }))
     }
 

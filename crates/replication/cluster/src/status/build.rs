@@ -9,7 +9,7 @@ use super::{
     ClusterHealth, ClusterStatus, FeatureLevels, GroupStatus, MembershipStatus, NodeNames,
     NodeState, NodeStatus, ReplicaStatus, Severity, WaitingNode,
 };
-use super::{GroupCondition, placement, placement_findings, push, topology};
+use super::{GroupCondition, damage, placement, placement_findings, push, topology};
 use crate::view::majority;
 use crate::{ClusterRecord, GroupReport, JoiningNode, ObservedMember, Seed};
 
@@ -51,7 +51,10 @@ pub(super) struct ObservedGroup<'a> {
 pub fn cluster_status(input: &StatusInput<'_>) -> ClusterStatus {
     let mut status = operational_status(input);
     let findings = topology::findings(input).chain(placement_findings::layout(input));
-    for finding in findings.chain(push::findings(input)) {
+    for finding in findings
+        .chain(push::findings(input))
+        .chain(damage::findings(input))
+    {
         status.add(finding);
     }
     status
@@ -235,6 +238,9 @@ fn node_status(
         cost_ms: fitness.map(|it| crate::fitness::as_ms(it.cost.total())),
         cut_members: cut_members.map(NodeId::to_string).collect(),
         has_stop_permit: row.is_some_and(|it| it.stop_permit.is_some()),
+        scrub: report
+            .and_then(|it| it.scrub.as_ref())
+            .map(damage::scrub_status),
     }
 }
 

@@ -4,6 +4,7 @@
 //! [`findings`] module detects problems, and [`FindingKind`] lists and documents them.
 
 mod build;
+mod damage;
 mod drops;
 mod findings;
 mod history_conflict;
@@ -28,6 +29,7 @@ pub use squorum_status::{
 
 pub(crate) use self::build::is_stable;
 pub use self::build::{StatusInput, cluster_status};
+pub use self::damage::{merge_damaged_messages, scrub_status};
 pub use self::drops::merge_drops;
 pub use self::history_conflict::status_during_startup;
 pub use self::impairment::exceeded_round_trip;

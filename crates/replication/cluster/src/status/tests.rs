@@ -171,6 +171,7 @@ pub(super) fn report(node: u64) -> NodeReport {
         space: None,
         shard_sizes: Vec::new(),
         push: None,
+        scrub: None,
     }
 }
 
@@ -790,4 +791,26 @@ fn a_member_behind_a_cut_link_is_not_reported_as_down() {
         let finding = scenario.finding(ClusterHealth::Degraded);
         assert_eq!(finding.kind(), Some(FindingKind::LinkCut));
     }
+}
+
+#[test]
+fn a_message_that_several_members_lack_is_named_once() {
+    let mut scenario = Scenario::new();
+    for node in [1, 2] {
+        let message = squorum_proto::backup::DamagedMessage {
+            queue_arn: "arn:jobs".to_owned(),
+            id: "the-id".to_owned(),
+            is_lost: node == 2,
+            ..Default::default()
+        };
+        scenario.change(node, |report| {
+            let scrub = report.scrub.get_or_insert_default();
+            (scrub.damaged_message_count, scrub.damaged_messages) = (1, vec![message]);
+        });
+    }
+    let finding = scenario.finding(ClusterHealth::Degraded);
+    assert_eq!(finding.code.as_deref(), Some("messages-damaged"));
+    let text = serde_json::to_string(&finding).unwrap();
+    assert!(text.contains("1 message is damaged") && text.contains("No replica has"));
+    assert_eq!(text.matches("the-id in arn:jobs").count(), 1);
 }

@@ -37,6 +37,7 @@ fn report(node: u64) -> NodeReport {
         space: None,
         shard_sizes: Vec::new(),
         push: None,
+        scrub: None,
     }
 }
 

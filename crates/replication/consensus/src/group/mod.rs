@@ -152,6 +152,15 @@ impl RaftGroup {
         self.inner.entries.state(self.inner.group).synced_index
     }
 
+    /// Runs `write` while no entries are being applied, so that it can repair the group's rows. The
+    /// repair must not change the effect of any entry. Returns `None` if the group is stopping.
+    ///
+    /// This method blocks.
+    pub fn between_batches<T>(&self, write: impl FnOnce() -> T) -> Option<T> {
+        let _writer = self.inner.published_state.writer.lock();
+        (!self.inner.is_stopping.load(Ordering::Acquire)).then(write)
+    }
+
     /// Stops the group on this node and waits for its apply thread to exit. The group performs no
     /// writes after this method returns.
     ///
@@ -171,6 +180,8 @@ impl RaftGroup {
             // The thread signals its exit by dropping the sender, so a receive error is expected.
             let _ = ended.await;
         }
+        // Wait for a repair that is still writing.
+        drop(self.inner.published_state.writer.lock());
     }
 }
 

@@ -134,6 +134,7 @@ impl RaftGroup {
                 id: group,
                 raft: raft.clone(),
                 store: snapshots,
+                repair: options.repair,
                 apply_on: options.apply_on,
                 may_vote_at,
                 fence,
@@ -214,6 +215,7 @@ impl Parts {
             store: store.clone(),
             group,
             scratch: options.scratch.clone(),
+            repair: options.repair.clone(),
         });
         let applier = Applier {
             group,

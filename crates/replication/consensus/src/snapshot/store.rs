@@ -1,4 +1,5 @@
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use squorum_store::{Replacement, StateStore, Store, StoreError};
 use squorum_types::GroupId;
@@ -6,7 +7,7 @@ use squorum_types::GroupId;
 use super::data::Content;
 use super::decoder::Rows;
 use super::encoder::Encoder;
-use super::{ChunkSource, SnapshotData, SnapshotError, SnapshotHeader};
+use super::{ChunkSource, SnapshotData, SnapshotError, SnapshotHeader, SnapshotRepair};
 use crate::codec;
 use crate::rows::{applied_key, group_key_range, installed_key};
 
@@ -33,6 +34,7 @@ pub(crate) struct GroupStore {
     pub(crate) group: GroupId,
     /// Directory for temporary files.
     pub(crate) scratch: PathBuf,
+    pub(crate) repair: Option<Arc<dyn SnapshotRepair>>,
 }
 
 impl SnapshotStore for GroupStore {
@@ -63,6 +65,10 @@ impl SnapshotStore for GroupStore {
             (applied_key(self.group), applied.clone()),
             (installed_key(self.group), applied),
         ];
+        let rows = rows.map(|row| match (row?, &self.repair) {
+            ((key, value), Some(repair)) => repair.row(&key, value).map(|value| (key, value)),
+            (row, None) => Ok(row),
+        });
         let mut rows = own.into_iter().map(Ok).chain(rows);
         let range = group_key_range(self.group);
         let replacement = self.store.prepare_range(range, &mut rows, &self.scratch)?;

@@ -62,6 +62,7 @@ fn group_store(store: &MemoryStore) -> GroupStore {
         store: store.handle(),
         group: GROUP,
         scratch: PathBuf::new(),
+        repair: None,
     }
 }
 

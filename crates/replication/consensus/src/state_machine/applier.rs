@@ -32,6 +32,8 @@ pub(crate) struct Applier<R> {
 
 impl<R: ReplicatedState> Worker for Applier<R> {
     fn work(&mut self, job: Job) -> bool {
+        let published_state = Arc::clone(&self.published_state);
+        let _writer = published_state.writer.lock();
         // Send errors are ignored, because the receiver is dropped when the group shuts down.
         match job {
             Job::Apply { batch, done } => {

@@ -11,6 +11,8 @@ pub(crate) struct PublishedState {
     /// The term of the last applied entry. Once this equals a leader's own term, the leader has
     /// applied every entry committed in earlier terms.
     term: watch::Sender<u64>,
+    /// Held by whoever writes the group's rows.
+    pub(crate) writer: Mutex<()>,
 }
 
 impl PublishedState {
@@ -19,6 +21,7 @@ impl PublishedState {
         PublishedState {
             applied: Mutex::new(applied),
             term,
+            writer: Mutex::default(),
         }
     }
 

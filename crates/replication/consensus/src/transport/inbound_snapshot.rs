@@ -46,6 +46,9 @@ pub(super) async fn install(
     if own > leader {
         return Ok(own);
     }
+    if let Some(repair) = &group.repair {
+        repair.begin().await;
+    }
     let (snapshot, bytes) = receive(registry, group, requests).await?;
     let meta = snapshot.meta();
     if is_in_log(group, leader, meta.last_log_id).await? {
@@ -61,6 +64,9 @@ pub(super) async fn install(
     if vote == leader {
         registry.snapshots.installed.increment();
         registry.snapshots.installed_bytes.add(bytes);
+    }
+    if let Some(repair) = &group.repair {
+        repair.installed().await;
     }
     Ok(vote)
 }

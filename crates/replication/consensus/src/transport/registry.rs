@@ -19,7 +19,7 @@ use super::ticker;
 use crate::election_fence::ElectionFence;
 use crate::options::ApplyOn;
 use crate::raft_types::TypeConfig;
-use crate::snapshot::SnapshotStore;
+use crate::snapshot::{SnapshotRepair, SnapshotStore};
 use crate::state_machine::StateMachine;
 
 /// The groups running on this node, used to dispatch incoming RPCs.
@@ -55,6 +55,7 @@ pub(crate) struct RunningGroup {
     pub(crate) id: GroupId,
     pub(crate) raft: Raft<TypeConfig, StateMachine>,
     pub(crate) store: Arc<dyn SnapshotStore>,
+    pub(crate) repair: Option<Arc<dyn SnapshotRepair>>,
     pub(crate) apply_on: ApplyOn,
     /// The earliest time at which this node may vote. Until then, a leader may still rely on a
     /// lease that this node granted before it restarted.

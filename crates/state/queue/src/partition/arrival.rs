@@ -105,7 +105,7 @@ impl Partition {
             INDEXED_LANE
         };
         let key = self.keys.message(lane, seq);
-        step.txn.insert(key, head.encode(envelope));
+        step.insert_copy(key, &head, envelope);
         if fifo {
             return self.join_group(step, &message.group_id, seq);
         }
@@ -138,7 +138,7 @@ impl Partition {
             tenant,
         };
         let key = self.keys.message(lane, seq);
-        step.txn.insert(key, head.encode(envelope));
+        step.insert_copy(key, &head, envelope);
         let delivery = DeliveryRow {
             receive_count: message.receive_count,
             first_received_at_ms: step.to_log_ms(message.first_received_at_ms),

@@ -94,8 +94,7 @@ impl Partition {
             r#move: None,
             tenant: candidate.tenant,
         };
-        *step.moved_bytes += message.envelope.len();
-        step.outbox.push(step.txn, shard, partition, message);
+        step.push_transfer(shard, partition, message);
         self.remove_received(step, candidate.seq, delivery.clone())?;
         Ok(Disposition::Removed)
     }

@@ -1,4 +1,4 @@
-//! Defers messages that the gateway received but could not decrypt.
+//! Defers messages that the gateway received but could not decrypt, or that are stubs.
 //!
 //! A deferred message is in flight, but no consumer holds it. In a FIFO queue, it blocks only its
 //! own message group. In a standard queue, it goes to the back of the queue when it becomes visible

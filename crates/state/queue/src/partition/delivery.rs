@@ -69,6 +69,9 @@ impl Partition {
                 Some(message) => Some(message),
                 None => self.read_message(step, lane, seq)?,
             };
+            if message.as_ref().is_some_and(StoredMessage::is_stub) {
+                step.stubs.push(self.keys.message(lane, seq));
+            }
             step.messages.extend(message);
         }
         let (now, has_row) = (step.now.0, delivery.is_some());

@@ -186,8 +186,7 @@ impl Partition {
             }),
             tenant: *tenant,
         };
-        *step.moved_bytes += message.envelope.len();
-        step.outbox.push(step.txn, shard, partition, message);
+        step.push_transfer(shard, partition, message);
         Ok(sent_at)
     }
 }

@@ -12,6 +12,7 @@ use crate::outbox::convert_times;
 use crate::restore_state::RestoreState;
 use crate::shard::Shard;
 use crate::step::EntryTime;
+use crate::stubs::StubRow;
 
 /// Loads the next chunk. Returns `false`, and changes nothing, if any of its rows is invalid.
 pub(super) fn run<T: Txn>(shard: &mut Shard, txn: &mut T, load: &LoadRows) -> bool {
@@ -27,9 +28,13 @@ pub(super) fn run<T: Txn>(shard: &mut Shard, txn: &mut T, load: &LoadRows) -> bo
         if row.key[..] == [Table::Shard as u8] {
             restore.source = Bytes::copy_from_slice(&value);
         } else {
+            let key = shard.keys.of_backup_row(&row.key);
+            if StubRow::decode(&key, &value).is_some() {
+                shard.stubs.push(key.clone());
+            }
             // Use `put` instead of `insert`, which requires that the row does not exist. Nothing
             // prevents a backup from containing a key twice.
-            txn.put_bytes(shard.keys.of_backup_row(&row.key), value);
+            txn.put_bytes(key, value);
         }
     }
     progress.chunks += 1;

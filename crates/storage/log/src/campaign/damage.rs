@@ -9,27 +9,31 @@ use crate::{Log, OpenError, Options};
 
 impl Driver {
     /// Corrupts a copy of the disk and tries to open the log on it. Opening must either fail or
-    /// recover every record that the marker file lists as synced.
+    /// recover every record that is known to have been synced.
     pub(super) fn damage(&mut self) -> Result<(), String> {
         let disk = self.disk.fork();
-        let Some(what) = self.corrupt_random_file(&disk) else {
+        let Some((what, keeps_seals)) = self.corrupt_random_file(&disk) else {
             return Ok(());
         };
         self.stats.damaged += 1;
+        let least = match (self.has_last_marker, keeps_seals) {
+            (true, _) => self.oracle.acknowledged(),
+            (false, true) => self.oracle.marked_actions().max(self.sealed_actions),
+            (false, false) => self.oracle.marked_actions(),
+        };
         let open = |options: &Options| Log::open_stepped(disk.boot(), DIRECTORY, options.clone());
         match open(&self.options) {
             Ok((log, stepper)) => {
                 self.stats.damage_harmless += 1;
                 let context = |error| format!("after {what}: {error}");
                 let observed = Model::observe(&log, 10_000).map_err(context)?;
-                let k = self.oracle.survivors(&observed, true).map_err(context)?;
+                let k = self.oracle.survivors(&observed, least).map_err(context)?;
                 drop((log, stepper));
                 self.check_recovery_is_stable(&disk, &observed)
                     .map_err(context)?;
                 if k < self.oracle.acknowledged() {
-                    // Some acknowledged actions were lost, but this is expected. They were written
-                    // after the last record that the marker file covers, and in that part of the
-                    // log recovery cannot distinguish corruption from a torn write.
+                    // The power failed before the proof that these actions had been synced was
+                    // stored, so recovery cannot tell the damage from a torn write.
                     self.stats.lost_actions += 1;
                 }
                 Ok(())
@@ -80,8 +84,9 @@ impl Driver {
         self.check_recovery_is_stable(disk, &observed)
     }
 
-    /// Corrupts a randomly chosen file and returns a description of the damage.
-    fn corrupt_random_file(&mut self, disk: &SimDisk) -> Option<String> {
+    /// Corrupts a randomly chosen file and returns a description of the damage, and whether the
+    /// records after it are intact.
+    fn corrupt_random_file(&mut self, disk: &SimDisk) -> Option<(String, bool)> {
         let files: Vec<(PathBuf, u64)> = disk.files();
         let kind = self.random.below(10);
         let wanted = |path: &Path| {
@@ -118,9 +123,7 @@ impl Driver {
             1 | 2 => "zeros",
             _ => "a flipped bit",
         };
-        Some(format!(
-            "{what} at byte {at} of {used} in {}",
-            path.display()
-        ))
+        let what = format!("{what} at byte {at} of {used} in {}", path.display());
+        Some((what, kind > 2))
     }
 }

@@ -34,6 +34,10 @@ pub(super) struct Driver {
     has_small_disk: bool,
     /// Whether to corrupt synced data as well.
     corrupts_data: bool,
+    /// Whether the marker that followed the last batch has survived in the page cache.
+    pub(super) has_last_marker: bool,
+    /// The number of actions that were acknowledged before the last batch.
+    pub(super) sealed_actions: usize,
     pub(super) stats: Stats,
 }
 
@@ -57,6 +61,8 @@ impl Driver {
         }
         Driver {
             corrupts_data,
+            has_last_marker: false,
+            sealed_actions: 0,
             has_small_batches,
             has_small_disk: has_small_batches && random.percent(50),
             disk: SimDisk::new(random.next_u64()),
@@ -128,11 +134,13 @@ impl Driver {
                 if !self.disk.is_powered() {
                     return Ok(None);
                 }
+                opened.0.enable_seals();
+                (self.has_last_marker, self.sealed_actions) = (true, 0);
                 self.stats.opens += 1;
                 self.stats.opens_on_full_disk += u64::from(is_full);
                 let observed = Model::observe(&opened.0, 1 + self.random.below(8_000) as usize)?;
                 let acknowledged = self.oracle.acknowledged();
-                let k = self.oracle.survivors(&observed, false)?;
+                let k = self.oracle.survivors(&observed, acknowledged)?;
                 self.stats.torn_actions += (k - acknowledged) as u64;
                 self.to_repeat = self.oracle.recovered(k);
                 self.stats.lost_actions += self.to_repeat.len() as u64;
@@ -157,6 +165,7 @@ impl Driver {
         self.disk.set_capacity(u64::MAX);
         if !self.disk.is_powered() || self.random.percent(60) {
             self.disk.power_cut();
+            self.has_last_marker = false;
             self.stats.power_cuts += 1;
         } else {
             self.disk.kill();
@@ -191,6 +200,7 @@ impl Driver {
             }
             if log.health().failure.is_some() {
                 self.stats.poisoned += 1;
+                self.has_last_marker = false;
                 return self.check_poisoned(&log, &mut stepper);
             }
             if self.random.percent(5) {
@@ -288,6 +298,9 @@ impl Driver {
             if !self.has_small_disk {
                 stepper.step();
             }
+        }
+        if self.oracle.acknowledged() > acknowledged {
+            self.sealed_actions = acknowledged;
         }
         self.stats.acknowledged += (self.oracle.acknowledged() - acknowledged) as u64;
     }

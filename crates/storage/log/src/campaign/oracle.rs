@@ -88,11 +88,13 @@ impl Oracle {
             .map_or(Ok(()), Err)
     }
 
-    /// Returns the number of actions that survived the crash. Fails if an acknowledged action was
-    /// lost. If `damaged` is set, only the actions covered by the marker have to survive.
-    pub(super) fn survivors(&self, observed: &Model, damaged: bool) -> Result<usize, String> {
-        let known = self.acknowledged.lock();
-        let least = if damaged { known.marked } else { known.actions };
+    /// Returns the number of actions that the synced marker covers.
+    pub(super) fn marked_actions(&self) -> usize {
+        self.acknowledged.lock().marked
+    }
+
+    /// Returns the number of actions that survived the crash. Fails if there are fewer than `least`.
+    pub(super) fn survivors(&self, observed: &Model, least: usize) -> Result<usize, String> {
         let mut model = self.base.clone();
         let mut nearest = None;
         for k in 0..=self.actions.len() {

@@ -11,7 +11,7 @@
 //! | 15 | 1 | 0 |
 //! | 16 | 8 | sequence number |
 //! | 24 | 4 | group |
-//! | 28 | 4 | 0 |
+//! | 28 | 4 | seal: the segment's checksum seed in the first record of a batch, otherwise 0 |
 //! | 32 | 8 | term |
 //! | 40 | 8 | index |
 //!
@@ -19,6 +19,9 @@
 //! record in a recycled segment can therefore never be mistaken for the next record. Because each
 //! record stores the checksum of its predecessor, it can also be verified without reading any
 //! earlier records.
+//!
+//! A batch is only written after the previous one has been synced, so a sealed record proves that
+//! every record before it was durable. Neither a recycled segment nor a payload knows the seed.
 
 use bytes::BufMut;
 
@@ -26,6 +29,7 @@ use super::{Malformed, field};
 use crate::entry::LogId;
 
 pub(crate) const HEADER_BYTES: usize = 48;
+pub(crate) const SEAL_OFFSET: usize = 28;
 pub(crate) const VERSION: u8 = 1;
 /// Flag for a truncation record that removes all entries. The record's term and index are ignored.
 pub(crate) const FLAG_NOTHING_KEPT: u8 = 1;
@@ -72,6 +76,7 @@ pub(crate) struct Header {
     pub(crate) flags: u8,
     pub(crate) sequence: u64,
     pub(crate) group: u32,
+    pub(crate) seal: u32,
     pub(crate) id: LogId,
 }
 
@@ -86,6 +91,7 @@ impl Header {
             flags: 0,
             sequence: 0,
             group,
+            seal: 0,
             id,
         }
     }
@@ -103,7 +109,7 @@ impl Header {
         buffer.put_slice(&[self.version, self.kind_number, self.flags, 0]);
         buffer.put_u64_le(self.sequence);
         buffer.put_u32_le(self.group);
-        buffer.put_u32_le(0);
+        buffer.put_u32_le(self.seal);
         buffer.put_u64_le(self.id.term);
         buffer.put_u64_le(self.id.index);
         let checksum = crc32c::crc32c_append(crc32c::crc32c(&buffer[start + 4..]), payload);
@@ -122,6 +128,7 @@ impl Header {
             flags: bytes[14],
             sequence: field!(u64, bytes, 16),
             group: field!(u32, bytes, 24),
+            seal: field!(u32, bytes, SEAL_OFFSET),
             id: LogId {
                 term: field!(u64, bytes, 32),
                 index: field!(u64, bytes, 40),

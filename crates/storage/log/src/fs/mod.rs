@@ -58,6 +58,9 @@ pub trait File: Debug + Send + Sync {
     /// it. A later call to [`preallocate`](Self::preallocate) can use the reserved space.
     fn reserve(&self, bytes: u64) -> io::Result<()>;
 
+    /// Drops a part of the file from the page cache, so that the next read comes from the disk.
+    fn evict(&self, _offset: u64, _bytes: u64) {}
+
     /// Truncates the file to `length_bytes`.
     fn set_len(&self, length_bytes: u64) -> io::Result<()>;
 

@@ -95,6 +95,16 @@ impl File for RealFile {
         Ok(reserved?)
     }
 
+    fn evict(&self, offset: u64, bytes: u64) {
+        // This is only advice, so a failure needs no handling.
+        let _ = rustix::fs::fadvise(
+            &self.0,
+            offset,
+            bytes.try_into().ok(),
+            rustix::fs::Advice::DontNeed,
+        );
+    }
+
     fn set_len(&self, length_bytes: u64) -> io::Result<()> {
         self.0.set_len(length_bytes)
     }

@@ -7,8 +7,8 @@
 //!    previous segment, replay restarts from that segment's head record.
 //! 2. The log must extend to the record that the marker identifies, and must match the marker's
 //!    checksum and votes. Otherwise recovery fails with [`OpenError::BehindMarker`] or
-//!    [`OpenError::Corrupt`]. An invalid record after the marker is treated as a torn write, and
-//!    the log is truncated there.
+//!    [`OpenError::Corrupt`]. An invalid record after the marker is corrupt if a seal follows it
+//!    (see [`tail`]). Otherwise it is a torn write, and the log is truncated there.
 //! 3. Every live entry of every group must be found. Corruption is therefore only tolerated in
 //!    regions that contain no live entries.
 //! 4. Records after the marker are rewritten in place and synced. If the previous process exited
@@ -42,6 +42,7 @@ mod apply;
 mod find;
 mod loss;
 mod replay;
+mod tail;
 
 use find::DirectoryScan;
 use replay::Replay;
@@ -66,7 +67,9 @@ pub(crate) fn open(
     let lock = directory.lock()?;
     let found = find::find(&directory)?;
     let marker = open_marker(&directory, &found, &options)?;
-    let replay = match replay::complete(&found, marker.newest(), &options) {
+    let replay = replay::complete(&found, marker.newest(), &options);
+    let replay = replay.and_then(|it| tail::check(&directory, &found, &it).map(|()| it));
+    let replay = match replay {
         Ok(replay) => replay,
         Err(error) if options.accept_loss && error.is_data_loss() => {
             loss::accept(&found, marker.newest(), &options, &error)?
@@ -135,6 +138,8 @@ fn start(
         // accepted at this point.
         sequence: replay.sequence.max(marker.newest().sequence) + u64::from(replay.has_loss),
         checksum: replay.checksum,
+        seed: 0,
+        writes_seals: false,
         position: replay.end_offset,
         end: options.segment_bytes,
         buffer: Buffer::default(),
@@ -143,6 +148,7 @@ fn start(
         flushes: 0,
         records: 0,
         written_bytes: 0,
+        discarded_segments: 0,
         directory,
         options,
         marker,

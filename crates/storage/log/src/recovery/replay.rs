@@ -173,6 +173,9 @@ impl Replay {
                 self.check_marker(marker, number)?;
             }
         }
+        if let Some(segment) = self.segments.last_mut() {
+            segment.synced_bytes = self.end_offset;
+        }
         Ok(())
     }
 

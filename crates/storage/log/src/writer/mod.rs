@@ -6,8 +6,8 @@
 //! Invariants:
 //!
 //! 1. A segment is fully synced before the next segment is started.
-//! 2. The marker is only written after the records that it covers have been synced. If a batch
-//!    contains a vote or a tombstone, the marker is written before `step` returns.
+//! 2. The marker is only written after the records that it covers have been synced, and before
+//!    `step` returns. It is also synced by then if the batch contains a vote or a tombstone.
 //! 3. A segment is only freed after the purge that made it obsolete has been synced and is covered
 //!    by the marker.
 //! 4. After a failure, the caller must poison the log and stop using the writer. The exception is a
@@ -51,6 +51,7 @@ pub(crate) enum Event {
     Opened { segment: u64, file: Arc<dyn File> },
     Positioned { group: GroupId, position: Position },
     Truncated { group: GroupId, kept: Option<u64> },
+    Synced { segment: u64, end: u64 },
     Freed { segment: u64 },
 }
 
@@ -84,6 +85,8 @@ pub(crate) struct WriterMetrics {
     pub(crate) written_bytes: u64,
     pub(crate) segments: u64,
     pub(crate) retained_bytes: u64,
+    pub(crate) damaged_segments: u64,
+    pub(crate) discarded_segments: u64,
 }
 
 #[derive(Debug)]
@@ -102,6 +105,10 @@ pub(crate) struct Writer {
     /// The sequence number of the last encoded record, which may still be in the buffer.
     pub(super) sequence: u64,
     pub(super) checksum: u32,
+    /// The seed of the active segment's checksum chain.
+    pub(super) seed: u32,
+    /// Whether the first record of each batch carries a seal.
+    pub(super) writes_seals: bool,
     /// The offset in the active segment at which the buffer will be written.
     pub(super) position: u64,
     /// The usable size of the active segment, in bytes.
@@ -112,6 +119,7 @@ pub(crate) struct Writer {
     pub(super) flushes: u64,
     pub(super) records: u64,
     pub(super) written_bytes: u64,
+    pub(super) discarded_segments: u64,
     pub(super) _lock: Box<dyn DirectoryLock>,
 }
 
@@ -129,13 +137,17 @@ impl Writer {
         let may_free = batch.operations.iter().any(|operation| {
             matches!(
                 operation,
-                Operation::Purge { .. } | Operation::TruncateAfter { .. }
+                Operation::Purge { .. }
+                    | Operation::TruncateAfter { .. }
+                    | Operation::Discard { .. }
             )
         });
         let mut operations = batch.operations.iter();
         let forgets = operations.any(|operation| matches!(operation, Operation::Forget { .. }));
         if has_vote || forgets {
             self.write_marker()?;
+        } else {
+            self.marker.write_unsynced(self.current_marker())?;
         }
         if may_free || forgets {
             self.free_segments()?;
@@ -147,27 +159,30 @@ impl Writer {
         &self.directory
     }
 
-    /// Returns `true` if records have been added since the marker file was last updated.
+    /// Returns `true` if records have been added since the marker file was last synced.
     pub(crate) fn marker_is_behind(&self) -> bool {
         self.marker.newest().sequence < self.sequence
     }
 
-    /// Updates the marker file to point to the last synced record.
+    /// Updates the marker file to point to the last synced record, and syncs it.
     pub(crate) fn write_marker(&mut self) -> Result<(), IoFailure> {
+        self.marker.write(self.current_marker())
+    }
+
+    fn current_marker(&self) -> Marker {
         assert!(
             self.buffer.is_empty(),
             "the buffer must be flushed before the marker is written"
         );
         let votes = self.groups.iter();
         let votes = votes.filter_map(|(group, record)| Some((*group, record.vote.clone()?)));
-        let marker = Marker {
+        Marker {
             counter: 0,
             sequence: self.sequence,
             checksum: self.checksum,
             segment: self.next_number - 1,
             votes: votes.collect(),
-        };
-        self.marker.write(marker)
+        }
     }
 
     pub(crate) fn metrics(&self) -> WriterMetrics {
@@ -177,6 +192,8 @@ impl Writer {
             written_bytes: self.written_bytes,
             segments: self.segments.len() as u64,
             retained_bytes: self.segments.iter().map(|segment| segment.file_bytes).sum(),
+            damaged_segments: self.segments.iter().filter(|it| it.is_damaged).count() as u64,
+            discarded_segments: self.discarded_segments,
         }
     }
 
@@ -205,6 +222,7 @@ impl Writer {
                 self.group(*group).purge(*upto);
             }
             Operation::Forget { group, tombstone } => self.forget(*group, *tombstone)?,
+            Operation::Discard { segment } => self.discard(*segment)?,
         }
         Ok(())
     }
@@ -275,6 +293,9 @@ impl Writer {
         self.sequence += 1;
         header.sequence = self.sequence;
         header.previous = self.checksum;
+        if self.writes_seals && self.buffer.is_empty() {
+            header.seal = self.seed;
+        }
         self.checksum = header.encode(payload, self.buffer.headers());
         self.buffer.push_payload(payload);
         self.records += 1;
@@ -287,16 +308,22 @@ impl Writer {
             return Ok(());
         }
         self.write_buffer()?;
-        let segment = self.segments.back().expect("a segment is always active");
+        let segment = self.segments.back_mut();
+        let segment = segment.expect("a segment is always active");
         let failure = self
             .directory
             .failure("sync", &segment_name(segment.number));
         segment.file.sync_data().map_err(failure)?;
+        segment.synced_bytes = self.position;
+        self.events.push(Event::Synced {
+            segment: segment.number,
+            end: self.position,
+        });
         self.flushes += 1;
         Ok(())
     }
 
-    pub(super) fn write_buffer(&mut self) -> Result<(), IoFailure> {
+    fn write_buffer(&mut self) -> Result<(), IoFailure> {
         let segment = self.segments.back().expect("a segment is always active");
         segment
             .file

@@ -57,7 +57,8 @@ impl Writer {
             previous_sequence,
             previous_checksum,
         };
-        self.checksum = header.encode(self.buffer.headers());
+        self.seed = header.encode(self.buffer.headers());
+        self.checksum = self.seed;
         self.position = 0;
         self.end = file_bytes.min(self.options.segment_bytes);
         self.segments
@@ -67,6 +68,23 @@ impl Writer {
             file,
         });
         self.put(Header::new(Kind::Head, 0, LogId::default()), &head.into())?;
+        Ok(())
+    }
+
+    /// Marks a segment as damaged, and starts a new one if it is the active segment.
+    pub(super) fn discard(&mut self, number: u64) -> Result<(), Blocked> {
+        if self.segments.back().is_some_and(|it| it.number == number) {
+            self.rotate(0)?;
+        }
+        let damaged = self.segments.iter_mut().find(|it| it.number == number);
+        if let Some(segment) = damaged.filter(|it| !it.is_damaged) {
+            let file = segment_name(number);
+            tracing::warn!(
+                file,
+                "a log segment is damaged; discarding it after the next checkpoint"
+            );
+            segment.is_damaged = true;
+        }
         Ok(())
     }
 
@@ -99,6 +117,7 @@ impl Writer {
                 // the spare file instead of reusing it. This frees enough space for both a new file
                 // and its directory entry.
                 Err(failure) if failure.is_no_space() => self.directory.remove(&spare.name)?,
+                Err(failure) if failure.is_not_found() => {}
                 Err(failure) => return Err(failure.into()),
             }
         }
@@ -161,7 +180,10 @@ impl Writer {
             self.events.push(Event::Freed {
                 segment: segment.number,
             });
-            self.retire(segment)?;
+            match self.retire(segment) {
+                Err(failure) if failure.is_not_found() => {}
+                retired => retired?,
+            }
         }
         self.directory.sync()?;
         self.ensure_reserve();
@@ -179,7 +201,8 @@ impl Writer {
         let bytes = segment_file_bytes(&self.options, free_bytes, 0);
         let fits = is_large_enough(segment.file_bytes, bytes)
             && may_keep_spare(segment.file_bytes, free_bytes);
-        if !fits || self.spares.len() >= self.options.spare_segments {
+        self.discarded_segments += u64::from(segment.is_damaged);
+        if !fits || segment.is_damaged || self.spares.len() >= self.options.spare_segments {
             return self.directory.remove(&name);
         }
         let spare = spare_name(segment.number);

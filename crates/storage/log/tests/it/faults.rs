@@ -21,11 +21,11 @@ fn options() -> Options {
     }
 }
 
-fn open(disk: &SimDisk) -> Result<(Log, Stepper), OpenError> {
+pub(crate) fn open(disk: &SimDisk) -> Result<(Log, Stepper), OpenError> {
     Log::open_stepped(disk.boot(), DIRECTORY, options())
 }
 
-fn submit(log: &Log, index: u64) {
+pub(crate) fn submit(log: &Log, index: u64) {
     log.append(
         GROUP,
         vec![entry(1, index, vec![index as u8; 1000])],
@@ -47,7 +47,7 @@ fn ten_entries(seed: u64) -> SimDisk {
     disk
 }
 
-fn newest_segment(disk: &SimDisk) -> std::path::PathBuf {
+pub(crate) fn newest_segment(disk: &SimDisk) -> std::path::PathBuf {
     let mut files: Vec<_> = disk.files().into_iter().map(|(path, _)| path).collect();
     files.retain(|path| path.extension().is_some_and(|extension| extension == "log"));
     files.pop().unwrap()

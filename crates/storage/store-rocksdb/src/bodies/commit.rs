@@ -1,26 +1,18 @@
 //! Commits a batch, writing its message bodies to files first.
 
-use std::io::IoSlice;
 use std::sync::atomic::Ordering;
 
 use rocksdb::{DB, DEFAULT_COLUMN_FAMILY_NAME};
 use squorum_store::{BodyOwner, Change, StoreError, WriteBatch, body_owner};
 
 use super::Bodies;
-use super::format::{FileId, Reference, checksum, encode_keys, group_of};
+use super::format::{Reference, group_of};
 use super::ledger::Changes;
+use super::writer::{BODY_BYTES_MIN, FILE_BYTES, FILE_BYTES_MIN, NewFiles};
 use crate::error::store_error;
 use crate::options::write_options;
 use crate::write_stall::wait_until_writable;
 
-/// Smaller rows stay in the LSM tree, where they are compressed and need no second read.
-const BODY_BYTES_MIN: usize = 512;
-/// If a group has less than this in one batch, its bodies stay in the LSM tree. A backlog that grows
-/// so slowly is cheap to compact, and would otherwise produce a large number of tiny files.
-const FILE_BYTES_MIN: usize = 256 << 10;
-/// The size at which a new file is started. It is small so that space is freed in small steps, and
-/// so that syncing a file does not hold up the write-ahead log.
-const FILE_BYTES: usize = 8 << 20;
 /// Maximum number of rows in one lookup. Each row keeps its block in memory.
 const LOOKUP_ROWS_MAX: usize = 128;
 
@@ -44,8 +36,7 @@ impl MessageWrite<'_> {
 #[derive(Default)]
 struct Pending {
     rows: rocksdb::WriteBatch,
-    changes: Changes,
-    new_files: Vec<FileId>,
+    new: NewFiles,
 }
 
 impl Pending {
@@ -68,9 +59,7 @@ impl Bodies {
         let committed = self.try_commit(db, batch, &mut pending);
         // After any other error, the batch may have been applied, so the files must stay.
         if let Err(StoreError::NoSpace(_)) = committed {
-            for file in pending.new_files {
-                self.files.remove(file);
-            }
+            self.remove_new_files(pending.new);
         }
         committed
     }
@@ -82,21 +71,19 @@ impl Bodies {
         pending: &mut Pending,
     ) -> Result<(), StoreError> {
         let messages = split_off_messages(batch, pending);
-        self.release_replaced(db, &messages, &mut pending.changes)?;
+        self.release_replaced(db, &messages, &mut pending.new.changes)?;
         for group in messages.chunk_by(|a, b| group_of(a.owner) == group_of(b.owner)) {
             self.write_group(group, pending)?;
         }
-        if !pending.new_files.is_empty() {
-            self.files.sync_directory()?;
-        }
+        self.sync_new_files(&pending.new)?;
         let update = self
             .ledger
             .lock()
-            .prepare(std::mem::take(&mut pending.changes))?;
-        update.encode(&mut pending.rows);
-        wait_until_writable(db)
-            .and_then(|()| db.write_opt(std::mem::take(&mut pending.rows), &write_options()))
-            .map_err(store_error)?;
+            .prepare(std::mem::take(&mut pending.new.changes))?;
+        for (key, value) in update.rows() {
+            pending.write_inline(&key, value.as_deref());
+        }
+        write(db, std::mem::take(&mut pending.rows))?;
         let unreferenced = self.ledger.lock().apply(update);
         self.retention.retire(unreferenced);
         Ok(())
@@ -136,44 +123,22 @@ impl Bodies {
                 pending.write_inline(message.key, message.value);
                 continue;
             }
-            file.push(message);
+            file.push((message.key, message.body()));
             (file_bytes, bytes_left) = (file_bytes + bytes, bytes_left - bytes);
             if bytes_left == 0 || (file_bytes >= FILE_BYTES && bytes_left >= FILE_BYTES_MIN) {
-                self.write_file(&file, pending)?;
+                let Pending { rows, new } = pending;
+                self.write_file(&file, new, |key, value| rows.put(key, value))?;
                 file.clear();
                 file_bytes = 0;
             }
         }
         Ok(())
     }
+}
 
-    fn write_file(
-        &self,
-        messages: &[&MessageWrite<'_>],
-        pending: &mut Pending,
-    ) -> Result<(), StoreError> {
-        let file = self.files.allocate(group_of(messages[0].owner));
-        pending.new_files.push(file);
-        let (mut offset, mut encoded) = (0, Vec::new());
-        for message in messages {
-            let body = message.body();
-            let reference = Reference {
-                file,
-                offset,
-                length: u32::try_from(body.len()).expect("a message is smaller than 4 GiB"),
-                checksum: checksum(body),
-            };
-            encoded.clear();
-            reference.encode(&mut encoded);
-            pending.rows.put(message.key, &encoded);
-            pending.changes.add(message.owner, &reference);
-            offset += body.len() as u64;
-        }
-        let keys = encode_keys(messages.iter().map(|it| it.key));
-        let parts = messages.iter().map(|it| it.body()).chain([&keys[..]]);
-        self.files
-            .write(file, &mut Vec::from_iter(parts.map(IoSlice::new)))
-    }
+pub(super) fn write(db: &DB, rows: rocksdb::WriteBatch) -> Result<(), StoreError> {
+    let written = wait_until_writable(db).and_then(|()| db.write_opt(rows, &write_options()));
+    written.map_err(store_error)
 }
 
 /// Returns the writes to message rows in key order, and adds all other writes to `pending`.

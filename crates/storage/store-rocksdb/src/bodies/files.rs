@@ -14,12 +14,20 @@ use squorum_store::StoreError;
 
 use super::format::{FileId, decode_keys};
 use super::ledger::Usage;
+use crate::disk::evict;
 use crate::error::file_error;
 
 /// The subdirectory of the store that contains the body files.
 pub(crate) const DIRECTORY: &str = "bodies";
 
 type Slot = Mutex<Option<(FileId, Arc<File>)>>;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Caching {
+    Allowed,
+    /// Opens the file by its name and reads from the disk, as the node would after a restart.
+    Bypassed,
+}
 
 pub(super) struct Files {
     directory: PathBuf,
@@ -29,7 +37,7 @@ pub(super) struct Files {
 }
 
 impl Files {
-    /// Checks that the `expected` files exist and are not truncated, and deletes all other body files.
+    /// Deletes all body files except for the `expected` ones.
     pub(super) fn open(
         store: &Path,
         expected: &BTreeMap<FileId, Usage>,
@@ -37,7 +45,9 @@ impl Files {
     ) -> Result<Files, StoreError> {
         let directory = store.join(DIRECTORY);
         let found = list(&directory).map_err(|error| file_error("list", &directory, &error))?;
-        let last = found.iter().map(|file| file.number).max().unwrap_or(0);
+        // The number of a missing file is still in use.
+        let numbers = found.iter().chain(expected.keys()).map(|file| file.number);
+        let last = numbers.max().unwrap_or(0);
         let files = Files {
             directory,
             next_number: AtomicU64::new(last + 1),
@@ -45,17 +55,19 @@ impl Files {
                 .map(|_| Slot::default())
                 .collect(),
         };
-        for (id, usage) in expected {
-            let metadata =
-                fs::metadata(files.path(*id)).map_err(|error| files.read_error(*id, &error))?;
-            if metadata.len() <= usage.total_bytes {
-                return Err(files.corruption(*id, "is truncated"));
-            }
-        }
         for file in found.iter().filter(|file| !expected.contains_key(file)) {
             files.remove(*file);
         }
         Ok(files)
+    }
+
+    /// Checks that a file exists and is not truncated.
+    pub(super) fn check_length(&self, id: FileId, usage: &Usage) -> Result<(), StoreError> {
+        let metadata = fs::metadata(self.path(id)).map_err(|error| self.read_error(id, &error))?;
+        match metadata.len() > usage.total_bytes {
+            true => Ok(()),
+            false => Err(self.corruption(id, "is truncated")),
+        }
     }
 
     pub(super) fn next_number(&self) -> u64 {
@@ -88,8 +100,16 @@ impl Files {
         id: FileId,
         offset: u64,
         length: usize,
+        caching: Caching,
     ) -> Result<Vec<u8>, StoreError> {
-        let file = self.file(id)?;
+        let file = match caching {
+            Caching::Allowed => self.file(id)?,
+            Caching::Bypassed => {
+                let file = self.open_file(id)?;
+                evict(&file, offset..offset + length as u64);
+                file
+            }
+        };
         let mut buffer = Vec::with_capacity(length);
         while buffer.len() < length {
             let position = offset + buffer.len() as u64;
@@ -105,7 +125,8 @@ impl Files {
     pub(super) fn keys(&self, id: FileId, body_bytes: u64) -> Result<Vec<Vec<u8>>, StoreError> {
         let metadata = self.file(id)?.metadata();
         let length = metadata.map_err(|error| self.read_error(id, &error))?.len();
-        let list = self.read(id, body_bytes, length.saturating_sub(body_bytes) as usize)?;
+        let list_bytes = length.saturating_sub(body_bytes) as usize;
+        let list = self.read(id, body_bytes, list_bytes, Caching::Allowed)?;
         decode_keys(&list).ok_or_else(|| self.corruption(id, "has a damaged list of keys"))
     }
 
@@ -130,10 +151,14 @@ impl Files {
         {
             return Ok(Arc::clone(file));
         }
-        let file = File::open(self.path(id)).map_err(|error| self.read_error(id, &error))?;
-        let file = Arc::new(file);
+        let file = self.open_file(id)?;
         *self.slot(id).lock() = Some((id, Arc::clone(&file)));
         Ok(file)
+    }
+
+    fn open_file(&self, id: FileId) -> Result<Arc<File>, StoreError> {
+        let file = File::open(self.path(id)).map_err(|error| self.read_error(id, &error))?;
+        Ok(Arc::new(file))
     }
 
     fn read_error(&self, id: FileId, error: &io::Error) -> StoreError {

@@ -2,8 +2,8 @@
 
 use bytes::{Buf, BufMut};
 use prost::encoding::{decode_varint, encode_varint};
+use squorum_store::stub::checksum;
 use squorum_store::{BodyOwner, StoreError, body_owner};
-use twox_hash::XxHash3_64;
 
 const REFERENCE_TAG: u8 = 0xFF;
 const KEYS_VERSION: u8 = 1;
@@ -34,13 +34,16 @@ pub(super) fn group_of(owner: &BodyOwner) -> u32 {
     owner.as_slice().get_u32()
 }
 
-/// The location of a body. The LSM tree stores it as the value of the message's row.
+/// The location of a body. The LSM tree stores it as the value of the message's row, followed by
+/// the row's [outline](squorum_store::stub).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Reference {
     pub(super) file: FileId,
     pub(super) offset: u64,
     pub(super) length: u32,
     pub(super) checksum: u32,
+    /// The length of the outline. It is 0 for a reference from before feature level 14.
+    pub(super) outline_bytes: usize,
 }
 
 impl Reference {
@@ -50,6 +53,14 @@ impl Reference {
             encode_varint(number, buffer);
         }
         buffer.put_u32_le(self.checksum);
+    }
+
+    pub(crate) fn length(&self) -> u64 {
+        self.length.into()
+    }
+
+    pub(crate) fn has_outline(&self) -> bool {
+        self.outline_bytes > 0
     }
 
     /// Decodes the value of a row. Returns `None` if it is not a reference.
@@ -66,16 +77,13 @@ impl Reference {
                 },
                 offset: decode_varint(&mut rest).ok()?,
                 length: decode_varint(&mut rest).ok()?.try_into().ok()?,
-                checksum: u32::from_le_bytes(rest.try_into().ok()?),
+                checksum: rest.try_get_u32_le().ok()?,
+                outline_bytes: rest.len(),
             })
         };
         let malformed = || StoreError::Corruption("malformed reference to a message body".into());
         decode().map(Some).ok_or_else(malformed)
     }
-}
-
-pub(super) fn checksum(bytes: &[u8]) -> u32 {
-    XxHash3_64::oneshot(bytes) as u32
 }
 
 /// Encodes the list of keys that follows the bodies in a file. Each key omits the prefix that it
@@ -125,6 +133,7 @@ mod tests {
             offset: 300,
             length: 5,
             checksum: checksum(b""),
+            outline_bytes: 0,
         };
         let mut value = Vec::new();
         reference.encode(&mut value);

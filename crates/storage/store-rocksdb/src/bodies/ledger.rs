@@ -60,7 +60,7 @@ pub(super) struct Ledger {
 }
 
 /// The number of referenced bytes that one batch adds or removes.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Changes {
     files: BTreeMap<FileId, i64>,
     owners: BTreeMap<BodyOwner, i64>,
@@ -89,30 +89,22 @@ impl Changes {
 }
 
 impl Update {
-    pub(super) fn encode(&self, batch: &mut rocksdb::WriteBatch) {
-        for (FileId { group, number }, usage) in &self.files {
+    /// Returns the rows that change, with `None` for those that are deleted.
+    pub(super) fn rows(&self) -> impl Iterator<Item = (Vec<u8>, Option<Vec<u8>>)> {
+        let files = self.files.iter().map(|(FileId { group, number }, usage)| {
             let key = [
                 PREFIX,
                 &group.to_be_bytes(),
                 &[FILE_TAG],
                 &number.to_be_bytes(),
-            ]
-            .concat();
-            match usage.live_bytes {
-                0 => batch.delete(key),
-                live => batch.put(
-                    key,
-                    [usage.total_bytes, live].map(u64::to_be_bytes).concat(),
-                ),
-            }
-        }
-        for (owner, bytes) in &self.owners {
-            let key = [PREFIX, owner].concat();
-            match bytes {
-                0 => batch.delete(key),
-                _ => batch.put(key, bytes.to_be_bytes()),
-            }
-        }
+            ];
+            let value = [usage.total_bytes, usage.live_bytes].map(u64::to_be_bytes);
+            (key.concat(), (usage.live_bytes > 0).then(|| value.concat()))
+        });
+        files.chain(self.owners.iter().map(|(owner, bytes)| {
+            let value = (*bytes > 0).then(|| bytes.to_be_bytes().to_vec());
+            ([PREFIX, owner].concat(), value)
+        }))
     }
 
     fn decode_row(&mut self, key: &[u8], mut value: &[u8]) -> Option<()> {

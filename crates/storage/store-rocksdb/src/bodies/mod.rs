@@ -8,33 +8,42 @@
 //!    ledger therefore lists exactly the files that the surviving rows refer to.
 //! 3. A file is deleted only when the removal of its last reference has been flushed, and no reader
 //!    can still see that reference.
+//! 4. Only a caller replaces the reference to a damaged body. The damage may be temporary, and the
+//!    file may hold the last copy.
 
 mod commit;
 mod files;
 mod format;
+mod incoming;
 mod ledger;
 mod reader;
 mod relocate;
 mod retention;
+mod scrub;
+mod writer;
 
 use std::ops::Range;
 use std::path::Path;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
 use rocksdb::DB;
 use squorum_store::StoreError;
+use squorum_store::stub::Describe;
 
 pub(crate) use self::files::DIRECTORY;
-use self::files::Files;
+use self::files::{Caching, Files};
 pub(crate) use self::format::Reference;
+pub(crate) use self::incoming::IncomingRows;
 use self::ledger::Ledger;
 pub(crate) use self::ledger::is_ledger_key;
 pub(crate) use self::reader::BodyReader;
 pub(crate) use self::relocate::Urgency;
 pub(crate) use self::retention::Pin;
 use self::retention::Retention;
+pub(crate) use self::writer::NewFiles;
 
 pub(crate) struct Bodies {
     files: Files,
@@ -44,6 +53,8 @@ pub(crate) struct Bodies {
     ledger: Mutex<Ledger>,
     retention: Retention,
     is_enabled: AtomicBool,
+    /// Set once new references have outlines.
+    describe: OnceLock<Describe>,
 }
 
 impl Bodies {
@@ -57,12 +68,17 @@ impl Bodies {
             retention: Retention::default(),
             // The directory shows that files were enabled before, so log replay can already use them.
             is_enabled: AtomicBool::new(path.join(DIRECTORY).is_dir()),
+            describe: OnceLock::new(),
         })
     }
 
     /// Allows new files to be written. Existing files can always be read.
     pub(crate) fn enable(&self) {
         self.is_enabled.store(true, Ordering::Relaxed);
+    }
+
+    pub(crate) fn enable_stubs(&self, describe: Describe) {
+        self.describe.get_or_init(|| describe);
     }
 
     /// Opens a view of the database. The files that it refers to are kept until the pin is dropped.
@@ -74,7 +90,7 @@ impl Bodies {
     }
 
     pub(crate) fn reader(&self) -> BodyReader<'_> {
-        BodyReader::new(&self.files)
+        BodyReader::new(&self.files, Caching::Allowed)
     }
 
     /// Runs `flush`, and then deletes the files that had no references before it started.
@@ -100,19 +116,32 @@ impl Bodies {
         }
     }
 
-    /// Runs `ingest`, which must durably replace the rows in `range`. If it is given a range of
-    /// ledger keys, it must delete those in the same atomic step.
+    /// Runs `ingest`, which must durably replace the rows in `range` with rows that refer to the
+    /// `new` files. If it is given a range of ledger rows, it must replace that in the same atomic step.
     pub(crate) fn replace(
         &self,
         range: &Range<Bytes>,
-        ingest: impl FnOnce(Option<Range<Bytes>>) -> Result<(), StoreError>,
+        new: &NewFiles,
+        ingest: impl FnOnce(Option<(Range<Bytes>, Vec<(Bytes, Bytes)>)>) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
         let _writer = self.writer.lock();
-        let Some(groups) = self.ledger.lock().groups_in(range)? else {
+        let old = self.ledger.lock().groups_in(range)?;
+        let old = old.iter().flat_map(|it| [*it.start(), *it.end()]);
+        let groups = old.chain(new.files.iter().map(|file| file.group));
+        let Some((first, last)) = groups.clone().min().zip(groups.max()) else {
             return ingest(None);
         };
-        ingest(Some(ledger::key_range(&groups)))?;
-        let files = self.ledger.lock().remove_groups(&groups);
+        let update = Ledger::default().prepare(new.changes.clone())?;
+        let rows = update
+            .rows()
+            .filter_map(|(key, value)| Some((key.into(), value?.into())));
+        let mut rows = Vec::from_iter(rows);
+        rows.sort();
+        ingest(Some((ledger::key_range(&(first..=last)), rows)))?;
+        let mut ledger = self.ledger.lock();
+        let files = ledger.remove_groups(&(first..=last));
+        ledger.apply(update);
+        drop(ledger);
         self.retention.retire_flushed(files);
         Ok(())
     }

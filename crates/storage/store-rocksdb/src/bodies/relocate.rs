@@ -55,19 +55,12 @@ impl Bodies {
         let files = self.choose(urgency, bytes_max.min(BYTES_MAX));
         for file in &files {
             let relocated = self.relocate_file(db, *file);
-            if relocated.as_ref().is_err_and(|error| !error.is_no_space()) {
+            if !matches!(relocated, Ok(true) | Err(StoreError::NoSpace(_))) {
                 self.ledger.lock().record_failure(*file);
             }
             relocated?;
         }
         Ok(!files.is_empty())
-    }
-
-    /// Reads the list of keys in every file, in order to detect corruption.
-    pub(crate) fn check_keys(&self) -> Result<(), StoreError> {
-        let (_pin, files) = self.pin(|| self.ledger.lock().usages().clone());
-        let mut files = files.into_iter();
-        files.try_for_each(|(file, usage)| self.files.keys(file, usage.total_bytes).map(drop))
     }
 
     fn choose(&self, urgency: Urgency, mut bytes_left: u64) -> Vec<FileId> {
@@ -81,17 +74,28 @@ impl Bodies {
         affordable.take(FILES_MAX).collect()
     }
 
-    fn relocate_file(&self, db: &DB, file: FileId) -> Result<(), StoreError> {
+    /// Returns `false` if damage keeps some bodies in the file. It is then deleted together with the
+    /// last of them.
+    fn relocate_file(&self, db: &DB, file: FileId) -> Result<bool, StoreError> {
         // The lock keeps a concurrent commit from deleting a row that we are about to write again.
         let _writer = self.writer.lock();
         let Some(usage) = self.ledger.lock().usages().get(&file).copied() else {
-            return Ok(());
+            return Ok(true);
         };
-        let keys = self.files.keys(file, usage.total_bytes)?;
+        let keys = match self.files.keys(file, usage.total_bytes) {
+            Err(error) if error.is_damage() => return Ok(false),
+            keys => keys?,
+        };
+        let mut is_emptied = true;
         let (mut batch, mut reader, mut live_bytes) = (WriteBatch::new(), self.reader(), 0);
         for (key, reference) in find_references(db, &keys)? {
             if reference.file == file {
-                batch.put(&key[..], reader.read(&reference)?);
+                match reader.read(&reference) {
+                    Err(error) if error.is_damage() && reference.has_outline() => {
+                        is_emptied = false
+                    }
+                    row => batch.put(&key[..], row?),
+                }
                 live_bytes += u64::from(reference.length);
             }
         }
@@ -100,7 +104,7 @@ impl Bodies {
                 .files
                 .corruption(file, "does not match its recorded size"));
         }
-        self.commit_locked(db, &batch)
+        self.commit_locked(db, &batch).map(|()| is_emptied)
     }
 }
 

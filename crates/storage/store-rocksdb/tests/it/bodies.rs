@@ -12,7 +12,7 @@ use squorum_types::Random;
 
 use crate::conformance::Real;
 
-const BODY_BYTES: u64 = 64 << 10;
+pub(crate) const BODY_BYTES: u64 = 64 << 10;
 
 type Rows = BTreeMap<Bytes, Bytes>;
 
@@ -22,38 +22,38 @@ fn owner(group: u8, partition: u8) -> Bytes {
         .into()
 }
 
-fn key(group: u8, partition: u8, seq: u8) -> Bytes {
+pub(crate) fn key(group: u8, partition: u8, seq: u8) -> Bytes {
     [&owner(group, partition)[..], &[seq]].concat().into()
 }
 
-fn group_range(group: u8) -> Range<Bytes> {
+pub(crate) fn group_range(group: u8) -> Range<Bytes> {
     vec![0, 0, 0, group].into()..vec![0, 0, 0, group + 1].into()
 }
 
-fn open(path: &Path) -> RocksStore {
+pub(crate) fn open(path: &Path) -> RocksStore {
     let store = RocksStore::open(path, &Options::default()).unwrap();
     store.enable_body_files();
     store
 }
 
-fn send(store: &RocksStore, seqs: Range<u8>) {
+pub(crate) fn send(store: &RocksStore, seqs: Range<u8>) {
     let mut batch = WriteBatch::new();
     seqs.for_each(|seq| batch.put(key(1, 0, seq), vec![seq; BODY_BYTES as usize]));
     store.commit(batch).unwrap();
 }
 
-fn delete(store: &RocksStore, seqs: Range<u8>) {
+pub(crate) fn delete(store: &RocksStore, seqs: Range<u8>) {
     let mut batch = WriteBatch::new();
     seqs.for_each(|seq| batch.delete(key(1, 0, seq)));
     store.commit(batch).unwrap();
 }
 
-fn files(path: &Path) -> Vec<PathBuf> {
+pub(crate) fn files(path: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(path.join("bodies")).into_iter().flatten();
     entries.map(|entry| entry.unwrap().path()).collect()
 }
 
-fn rows(view: &impl View) -> Rows {
+pub(crate) fn rows(view: &impl View) -> Rows {
     let (mut cursor, mut rows) = (view.scan(&[]..&[u8::MAX; 32]).unwrap(), Rows::new());
     while let Some((key, value)) = cursor.next().unwrap() {
         let read = view.get(key).unwrap().unwrap();
@@ -157,7 +157,7 @@ fn a_commit_that_cannot_write_its_second_file_has_no_effect() {
 }
 
 #[test]
-fn damaged_and_missing_files_are_reported_as_corruption() {
+fn damage_to_bodies_without_outlines_is_reported_as_corruption() {
     let directory = tempfile::tempdir().unwrap();
     let store = open(directory.path());
     send(&store, 0..10);
@@ -166,7 +166,7 @@ fn damaged_and_missing_files_are_reported_as_corruption() {
     let file = files(directory.path()).remove(0);
     let intact = std::fs::read(&file).unwrap();
     let flipped = |at: usize| [&intact[..at], &[!intact[at]], &intact[at + 1..]].concat();
-    for damaged in [flipped(intact.len() - 9), intact[..99].to_vec(), flipped(7)] {
+    for damaged in [intact[..99].to_vec(), flipped(7)] {
         std::fs::write(&file, damaged).unwrap();
         assert!(matches!(store.check(), Err(StoreError::Corruption(_))));
     }

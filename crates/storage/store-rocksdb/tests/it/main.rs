@@ -9,6 +9,7 @@ mod kill;
 mod memory;
 mod open;
 mod reclaim;
+mod stubs;
 
 use squorum_store_rocksdb::Options;
 

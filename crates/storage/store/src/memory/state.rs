@@ -14,13 +14,14 @@ pub(super) type Rows = BTreeMap<Bytes, Bytes>;
 #[derive(Clone)]
 pub(super) struct State {
     pub(super) live: Arc<Rows>,
-    durable: Rows,
+    pub(super) durable: Rows,
     unflushed: VecDeque<WriteBatch>,
     unflushed_bytes: usize,
     live_bytes: u64,
     memtable_bytes: usize,
     pub(super) fault: Option<Fault>,
     pub(super) is_full: bool,
+    pub(super) has_damaged_table: bool,
     closed: bool,
 }
 
@@ -35,6 +36,7 @@ impl State {
             memtable_bytes,
             fault: None,
             is_full: false,
+            has_damaged_table: false,
             closed: false,
         }
     }
@@ -115,6 +117,18 @@ impl State {
         self.flush();
     }
 
+    pub(super) fn alter(&mut self, key: &[u8], value: Bytes) -> bool {
+        let is_flushed = |flushed: &&mut Bytes| self.live.get(key) == Some(&**flushed);
+        let Some(flushed) = self.durable.get_mut(key).filter(is_flushed) else {
+            return false;
+        };
+        *flushed = value.clone();
+        let write = Write::new(key, Change::Put(value));
+        let growth = apply(Arc::make_mut(&mut self.live), &write);
+        self.live_bytes = self.live_bytes.wrapping_add_signed(growth);
+        true
+    }
+
     pub(super) fn crash(&mut self, seed: u64) -> Self {
         let choices = self.unflushed.len() as u64 + 1;
         for _ in 0..Random::new(seed).below(choices) {
@@ -132,6 +146,7 @@ impl State {
                 .sum(),
             live: Arc::new(durable.clone()),
             durable,
+            has_damaged_table: self.has_damaged_table,
             ..Self::new(self.memtable_bytes)
         }
     }

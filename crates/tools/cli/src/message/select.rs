@@ -63,6 +63,12 @@ pub(super) struct Selected {
     sequence_number: Option<u128>,
 }
 
+enum Found {
+    Readable(Box<Message>),
+    /// The message can only be selected by its ID, because its content is unknown.
+    Unreadable(Selected),
+}
+
 impl Selected {
     pub(super) fn of(message: &Message) -> Result<Selected, RequestError> {
         let number = message.attributes.get("SequenceNumber");
@@ -87,9 +93,13 @@ pub(super) fn by_ids(
         Some(id) => format!("&state=all&id={id}"),
         None => "&state=all".to_owned(),
     };
-    let incomplete = scan(admin, queue, &query, |message| {
-        if wanted.remove(&message.message_id) {
-            messages.push(Selected::of(&message)?);
+    let incomplete = scan(admin, queue, &query, |found| {
+        let selected = match found {
+            Found::Readable(message) => Selected::of(&message)?,
+            Found::Unreadable(selected) => selected,
+        };
+        if wanted.remove(&selected.id) {
+            messages.push(selected);
         }
         Ok(stop_if(wanted.is_empty()))
     })?;
@@ -109,7 +119,12 @@ pub(super) fn one(
 ) -> Result<Message, RequestError> {
     let (id, mut found) = (normalize(id)?, None);
     scan(admin, queue, &format!("&state=all&id={id}"), |message| {
-        found = Some(message);
+        let Found::Readable(message) = message else {
+            let reason =
+                format!("message {id} cannot be read; `squorum queue peek` shows the reason");
+            return Err(RequestError::Other(reason));
+        };
+        found = Some(*message);
         Ok(ControlFlow::Break(()))
     })?;
     found.ok_or_else(|| RequestError::Other(format!("{queue} has no message with the ID {id}")))
@@ -123,7 +138,10 @@ pub(super) fn matching(
 ) -> Result<Selection, RequestError> {
     let (mut messages, mut seen) = (Vec::new(), BTreeSet::new());
     let query = format!("&state={}{}", state.name(), content.query());
-    let mut incomplete = scan(admin, queue, &query, |message| {
+    let mut incomplete = scan(admin, queue, &query, |found| {
+        let Found::Readable(message) = found else {
+            return Ok(ControlFlow::Continue(()));
+        };
         let selected = Selected::of(&message)?;
         // A message that changes its state during the scan can appear twice.
         if seen.insert(selected.position.clone()) {
@@ -168,7 +186,7 @@ fn scan(
     admin: &AdminClient,
     queue: &Resource,
     query: &str,
-    mut visit: impl FnMut(Message) -> Result<ControlFlow<()>, RequestError>,
+    mut visit: impl FnMut(Found) -> Result<ControlFlow<()>, RequestError>,
 ) -> Result<Option<String>, RequestError> {
     let first = format!("{}{query}&limit={}", queue.path("/messages"), LIMIT.end());
     let (mut path, mut progress) = (first.clone(), Progress::new("Searched"));
@@ -186,15 +204,23 @@ fn scan(
             other => admin.explain_older_node(other),
         })?;
         (scanned, unreadable) = (scanned + page.scanned, unreadable + page.unreadable.len());
-        for message in page.messages {
-            if visit(message)?.is_break() {
+        let unreadable_messages = page.unreadable.into_iter().filter_map(|it| {
+            Some(Found::Unreadable(Selected {
+                id: it.message_id?,
+                position: it.position?,
+                sequence_number: None,
+            }))
+        });
+        let messages = page.messages.into_iter().map(Box::new).map(Found::Readable);
+        for found in messages.chain(unreadable_messages) {
+            if visit(found)?.is_break() {
                 return Ok(None);
             }
         }
         let Some(token) = page.next_token else {
             let skipped = count(unreadable, "message");
             return Ok((unreadable > 0).then(|| {
-                format!("{skipped} could not be decrypted; `squorum queue peek` shows the reason")
+                format!("{skipped} could not be read; `squorum queue peek` shows the reason")
             }));
         };
         path = format!("{first}&token={}", percent_encode(&token));

@@ -11,6 +11,7 @@ use squorum_client::table;
 
 use super::{Condition, findings, placement};
 use crate::node_names::NodeNames;
+use crate::scrub::time;
 
 const UNKNOWN: &str = "-";
 pub(super) const METADATA_GROUP: &str = "meta";
@@ -117,7 +118,15 @@ fn leadership(groups: &[GroupStatus]) -> String {
 }
 
 fn footer(status: &ClusterStatus, names: &NodeNames) -> String {
-    let mut text = String::new();
+    let passes = status.nodes.iter().filter_map(|node| node.scrub.as_ref());
+    let mut text = match passes.map(|it| it.completed_at_ms).min() {
+        Some(Some(at_ms)) => format!(
+            "Every running node has been scrubbed since {}.\n",
+            time(at_ms)
+        ),
+        Some(None) => "The first scrub has not finished yet.\n".to_owned(),
+        None => String::new(),
+    };
     if let Some(id) = &status.cluster_id {
         text += &match status.feature_level {
             Some(level) => format!("Cluster {id}, feature level {level}. "),

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use squorum_backup::DAMAGED_REPLICA;
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
 
@@ -94,6 +95,11 @@ fn explain(error: RequestError) -> RepositoryError {
             RepositoryError::other(format!(
                 "{address} runs a version of Squorum that does not support backups"
             ))
+        }
+        error if error.to_string().contains(DAMAGED_REPLICA) => {
+            // Give the node time to stop, so that the next moment does not include it.
+            std::thread::sleep(QUIET_PERIOD);
+            RepositoryError::DamagedReplica(error.to_string())
         }
         error => RepositoryError::other(error),
     }

@@ -59,13 +59,14 @@ impl Report for CreateReport {
             .as_ref()
             .map(|warning| format!("Warning: {warning}."));
         format!(
-            "Created backup {} with {}.\nWrote {} in {:.1} s. Writes were paused for at most {} ms.\n{}\n{}",
+            "Created backup {} with {}.\nWrote {} in {:.1} s. Writes were paused for at most {} ms.\n{}\n{}{}",
             self.backup.id,
             self.backup.contents(),
             HumanBytes(self.written_bytes),
             self.duration_ms as f64 / 1000.0,
             self.paused_ms,
             self.backup.encryption_advice(),
+            self.backup.damage_warning(),
             warning.unwrap_or_default(),
         )
     }
@@ -163,6 +164,7 @@ impl LiveSource<'_> {
 
 impl Source for LiveSource<'_> {
     fn capture(&mut self) -> Result<Capture, RepositoryError> {
+        self.abandon();
         let max_pause_ms = self.max_pause_ms;
         let begun = self
             .cluster
@@ -200,12 +202,14 @@ impl Source for LiveSource<'_> {
                 bytes: chunk.bytes,
                 table: chunk.table,
                 messages: chunk.messages,
+                stubs: chunk.stubs,
             };
             Ok((decode(&chunk.start)?, reference))
         });
         Ok(ChunkPage {
             chunks: chunks.collect::<Result<_, RepositoryError>>()?,
             next: page.next.as_ref().map(decode).transpose()?,
+            is_outdated: page.is_outdated,
         })
     }
 

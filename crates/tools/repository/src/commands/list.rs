@@ -75,7 +75,14 @@ impl Report for ListReport {
                         ""
                     },
                 HumanCount(backup.queues as u64).to_string(),
-                HumanCount(backup.messages).to_string(),
+                match backup.damaged_message_count {
+                    0 => HumanCount(backup.messages).to_string(),
+                    damaged => format!(
+                        "{} ({} damaged)",
+                        HumanCount(backup.messages),
+                        HumanCount(damaged)
+                    ),
+                },
                 HumanBytes(backup.bytes).to_string(),
                 match backup.master_keys.is_empty() {
                     true => "none".to_owned(),

@@ -23,6 +23,7 @@ pub struct SalvageRequest {
     /// The directory for temporary files.
     pub scratch: PathBuf,
     pub skips_damaged_logs: bool,
+    pub skips_damaged_shards: bool,
 }
 
 /// The combined state of the surviving nodes.
@@ -73,6 +74,10 @@ pub(super) struct SalvageArguments {
     /// If a node's write-ahead log is damaged or missing, use its data as of its last checkpoint
     #[arg(long)]
     skip_damaged_logs: bool,
+
+    /// Leave out the shards of which no directory has an intact replica. Their messages are lost
+    #[arg(long)]
+    skip_damaged_shards: bool,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -102,6 +107,7 @@ pub(super) fn run(
         directories: arguments.directories.clone(),
         scratch: arguments.scratch.clone().unwrap_or_else(std::env::temp_dir),
         skips_damaged_logs: arguments.skip_damaged_logs,
+        skips_damaged_shards: arguments.skip_damaged_shards,
     };
     let interrupt = Interrupt::listen()?;
     let mut salvaged = salvage(&request, &Bar::of_items("Reading", "groups"))?;
@@ -145,10 +151,11 @@ impl Report for SalvageReport {
             groups.add_row([&group.name, &term, &index, &group.directory]);
         }
         format!(
-            "Created backup {} with {}.\n{}\n\n{}\n{}\n\nStart a new cluster and run `squorum backup restore`.",
+            "Created backup {} with {}.\n{}\n{}\n{}\n{}\n\nStart a new cluster and run `squorum backup restore`.",
             self.backup.id,
             self.backup.contents(),
             self.backup.encryption_advice(),
+            self.backup.damage_warning(),
             table::text(&groups),
             self.losses().join("\n"),
         )
@@ -175,7 +182,7 @@ impl SalvageReport {
         }));
         if !self.missing_shards.is_empty() {
             lines.push(format!(
-                "None of the directories has a replica of {}, so the backup lacks the messages that \
+                "None of the directories has a usable replica of {}, so the backup lacks the messages that \
                  were stored there. If another node has survived, run the command again with its \
                  directory as well.",
                 self.missing_shards.join(", ")

@@ -8,6 +8,9 @@ use squorum_types::calendar::iso_8601;
 
 use crate::BackupId;
 
+/// Maximum number of damaged messages that a warning names.
+const NAMED_MAX: usize = 20;
+
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Summary {
     pub(super) id: String,
@@ -23,6 +26,17 @@ pub(super) struct Summary {
     pub(super) messages: u64,
     pub(super) bytes: u64,
     pub(super) master_keys: Vec<String>,
+    /// Number of messages whose bodies are missing. They are included in `messages`.
+    pub(super) damaged_message_count: u64,
+    damaged_messages: Vec<DamagedMessage>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+struct DamagedMessage {
+    queue_arn: String,
+    message_id: String,
+    group_id: Option<String>,
+    sent_at_ms: u64,
 }
 
 impl Summary {
@@ -40,7 +54,34 @@ impl Summary {
             messages: manifest::messages(manifest),
             bytes: manifest::bytes(manifest),
             master_keys: manifest.master_keys.clone(),
+            damaged_message_count: manifest::stubs(manifest),
+            damaged_messages: Vec::from_iter(manifest.damaged_messages.iter().map(|it| {
+                DamagedMessage {
+                    queue_arn: it.queue_arn.clone(),
+                    message_id: it.id.clone(),
+                    group_id: Some(it.group_id.clone()).filter(|group| !group.is_empty()),
+                    sent_at_ms: it.sent_at_ms,
+                }
+            })),
         }
+    }
+
+    /// Returns complete lines that name the messages whose bodies are missing, if there are any.
+    pub(super) fn damage_warning(&self) -> String {
+        if self.damaged_message_count == 0 {
+            return String::new();
+        }
+        let named = self.damaged_messages.iter().take(NAMED_MAX);
+        let named = named.map(|it| format!("  {} in {}\n", it.message_id, it.queue_arn));
+        let more = match self.damaged_message_count > NAMED_MAX as u64 {
+            true => "`squorum backup list --output json` names more of them.\n",
+            false => "",
+        };
+        format!(
+            "Warning: the backup lacks the content of {}, because no intact copy was found:\n{}{more}",
+            count(self.damaged_message_count, "damaged message"),
+            named.collect::<String>(),
+        )
     }
 
     /// Describes the contents, as in `1,200 messages in 3 queues (1.20 MiB)`.

@@ -19,6 +19,7 @@ impl Machine {
             disk,
             store: buffered(inner.store.base().fork(seed), self.number),
             is_store_cut_pending: false,
+            damaged_segment: None,
             failures: Vec::new(),
         };
         Machine {

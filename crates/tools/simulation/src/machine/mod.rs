@@ -11,6 +11,7 @@
 //! 3. After a process stops, all of its handles return errors, even if they are still referenced.
 
 mod copy;
+mod damage;
 mod disk;
 mod log_writer;
 mod power_cut;
@@ -28,6 +29,7 @@ use squorum_store::{Buffered, SpillOn};
 use squorum_store::{StateStore, Store};
 use squorum_types::{NodeId, Random};
 
+pub use self::damage::LogPlace;
 pub use self::disk::SlowSyncs;
 pub use self::log_writer::write_log;
 pub use self::power_cut::PowerCutPoint;
@@ -69,6 +71,8 @@ struct Inner {
     /// Whether a power cut has been scheduled for a state store operation. If so, we treat the
     /// store's injected fault as a loss of power.
     is_store_cut_pending: bool,
+    /// The log segment that was damaged while a process was running.
+    damaged_segment: Option<PathBuf>,
     /// The fatal errors that processes on this machine have reported.
     failures: Vec<Violation>,
 }
@@ -100,6 +104,7 @@ impl Machine {
             disk: SimDisk::new(random.next_u64()),
             store: buffered(MemoryStore::new(), number),
             is_store_cut_pending: false,
+            damaged_segment: None,
             failures: Vec::new(),
             node,
             replaces: None,
@@ -145,6 +150,7 @@ impl Machine {
         let seed = inner.random.next_u64();
         inner.disk = SimDisk::new(seed);
         inner.store = buffered(MemoryStore::new(), self.number);
+        inner.damaged_segment = None;
         inner.replaces = Some(inner.node);
         let node = NodeId(inner.random.next_u64());
         inner.node = node;

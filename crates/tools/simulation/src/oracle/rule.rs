@@ -58,6 +58,10 @@ pub enum Rule {
     Honesty,
     /// Stopping the nodes that get permits stalls no group, and no node waits for a permit in vain
     Stopping,
+    /// A body that has an intact copy is repaired, and every other damaged message is named
+    Repair,
+    /// A damaged log does not open without entries that it had synced
+    Shortened,
     /// A node can restart from any state that a crash leaves on disk
     Start,
     /// A node never exits unless the simulation stops it

@@ -74,7 +74,12 @@ fn hidden(
             .iter()
             .all(|received| received.interval.began_ms > ended_ms);
         let is_first = message.sends.iter().all(|sent| sent.group.is_none());
+        let is_damaged = message.sends.iter().any(|sent| {
+            matches!(sent.outcome, SendOutcome::Acknowledged { id, .. }
+                if history.damaged.contains(&id.to_string()))
+        });
         untouched
+            && !is_damaged
             && is_first
             && message
                 .acknowledged_ms()

@@ -4,6 +4,7 @@ mod body;
 pub(crate) mod call;
 mod client;
 mod copies;
+pub mod damage;
 mod drain;
 mod gateways;
 mod layout;
@@ -123,7 +124,8 @@ pub fn run(seed: u64, trace: Trace) -> Report {
     let mut world = World::new(&NODE_NAMES, &mut random, trace.clone(), software, clients);
     let mut replicas = Replicas::new((0..=u32::from(SHARDS)).map(GroupId));
     let mut violations = Vec::new();
-    if let Err(violation) = drive(&mut world, &mut replicas, &shared, &mut random) {
+    let phase = Phase::Bootstrapping;
+    if let Err(violation) = drive(phase, &mut world, &mut replicas, &shared, &mut random) {
         violations.push(violation);
     }
     violations.extend(shared.violations());
@@ -167,12 +169,12 @@ enum Phase {
 }
 
 fn drive(
+    mut phase: Phase,
     world: &mut World,
     replicas: &mut Replicas,
     shared: &Shared,
     random: &mut Random,
 ) -> Result<(), Violation> {
-    let mut phase = Phase::Bootstrapping;
     let mut losses = VecDeque::new();
     let mut copy = Copy::Done;
     loop {

@@ -100,6 +100,9 @@ pub(super) async fn start(
     if layout.scales_session_limit {
         options.limits.sessions_max = options.limits.sessions_max * layout.machines / MEMBERS_MAX;
     }
+    if let Some(bytes) = shared.plan.moved_bytes_max {
+        options.limits.moved_bytes_max = bytes;
+    }
     start_process(machine, process, options, SimDialer::default()).await
 }
 

@@ -49,6 +49,8 @@ pub(super) struct Plan {
     has_copy: bool,
     /// The event source mappings and the HTTP subscription, if the run has them.
     pub(super) push: Option<PushPlan>,
+    /// The bytes that one command may move between queues, if the limit is not the default.
+    pub(super) moved_bytes_max: Option<usize>,
 }
 
 /// A planned disk loss. It is postponed while another member is still recovering.
@@ -97,6 +99,7 @@ impl Plan {
             starts_with_old_version: random.once_in(2),
             has_copy: random.once_in(2),
             push: None,
+            moved_bytes_max: None,
         };
         // The previous version does not support push delivery.
         if !plan.starts_with_old_version && !random.once_in(3) {

@@ -392,6 +392,12 @@ impl World {
         }
         let failure = self.machines[node].take_failures().into_iter().next();
         match failure {
+            // The server quarantines a log that it cannot read, and starts as a new node.
+            Some(failure) if self.machines[node].has_damaged_log() => {
+                event!(self.trace, self.now_ms(), "{}", failure.text);
+                self.lose_disk(node, RESTART_PAUSE_MS);
+                Ok(())
+            }
             Some(failure) => Err(failure),
             None if !self.sim.is_host_running(name) => Err(Violation::new(
                 Rule::Process,

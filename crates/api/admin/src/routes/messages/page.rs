@@ -77,6 +77,11 @@ pub(super) async fn read(
     Ok(builder.page)
 }
 
+fn encode_position(queue: &QueueInfo, position: PeekPosition) -> Option<String> {
+    let (partition, seq) = (position.partition, position.place?.seq);
+    Some(Position::new(queue, MessageAddress { partition, seq }).encode())
+}
+
 /// Accumulates the messages of one response page.
 struct PageBuilder<'a> {
     request: &'a PeekRequest,
@@ -113,6 +118,7 @@ impl PageBuilder<'_> {
             .extend(before.map(|message| UndecryptableMessage {
                 message_id: message.id.map(|id| id.to_string()),
                 reason: message.reason,
+                position: encode_position(self.queue, message.position),
             }));
     }
 
@@ -143,11 +149,7 @@ impl PageBuilder<'_> {
         if !filter.matches_attributes(&converted) {
             return Ok(false);
         }
-        let PeekPosition { partition, place } = message.position;
-        converted.position = place.map(|place| {
-            let seq = place.seq;
-            Position::new(self.queue, MessageAddress { partition, seq }).encode()
-        });
+        converted.position = encode_position(self.queue, message.position);
         self.bytes += message.body.len() + message.attributes.len();
         self.page.messages.push(converted);
         Ok(true)

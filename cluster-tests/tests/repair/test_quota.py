@@ -1,0 +1,34 @@
+"""An exceeded disk quota in the state store is handled like a full disk."""
+
+import re
+
+import pytest
+
+from squorum_tests.faults import damage
+from squorum_tests.faults.quota import Quota
+from squorum_tests.programs.background import wait_for
+from squorum_tests.sqs import bulk
+from squorum_tests.sqs.queue import queue_on
+
+
+@pytest.mark.parametrize("directory", ["state/bodies", "state"])
+def test_a_node_survives_an_exceeded_quota(make_node, directory):
+    node = make_node(arguments=("--shards", "1"))
+    node.expected_errors.append(re.compile("quota"))
+    quota = Quota(node, directory)
+    node.start()
+    damage.scrub(node)
+    queue = queue_on(node, "kept")
+    # Small messages are stored in RocksDB's tables, and large ones in body files.
+    sent = damage.send(queue, 200 if directory == "state/bodies" else 20)
+    quota.exceed()
+    damage.scrub(node)
+    node.wait_for_log("quota exceeded")
+    assert node.is_running()
+    quota.make_room()
+    if directory == "state":
+        node.wait_for_log("which has room again")
+    wait_for(lambda: node.is_ready() and node.status()["verdict"] == "well")
+    damage.scrub(node)
+    delivered = bulk.drain(node.endpoint, queue)
+    assert {it["MessageId"]: it["Body"] for it in delivered} == sent

@@ -1,0 +1,181 @@
+//! One pass of the scrubber over the write-ahead log and the state store.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use bytes::Bytes;
+use squorum_consensus::group_key_range;
+use squorum_log::{LogError, ScrubPosition};
+use squorum_queue::StubRow;
+use squorum_store::{Scrubber, Store, StoreError};
+use squorum_types::GroupId;
+use tokio::time::{Instant, sleep, sleep_until};
+
+use crate::operations::Gateway;
+
+const BYTES_PER_SECOND: u64 = 8 << 20;
+/// The rate is raised if a pass would otherwise take longer than this.
+const PASS_SECONDS_MAX: u64 = 24 * 60 * 60;
+/// Steps are small so that they do not delay the syncs of the log.
+const STEP_BYTES: u64 = 256 << 10;
+const POSITION_INTERVAL: Duration = Duration::from_secs(60);
+/// Maximum time that a pass waits for damaged log segments to be discarded.
+const DISCARD_TIMEOUT: Duration = Duration::from_secs(10);
+const DISCARD_POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// A key that follows all rows.
+const END: &[u8] = &[u8::MAX; 5];
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum PassError {
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    #[error(transparent)]
+    Log(#[from] LogError),
+}
+
+pub(super) struct Pass<'a> {
+    gateway: &'a Gateway,
+    /// The estimated size of everything that the pass reads.
+    total_bytes: u64,
+    read_bytes: u64,
+    next_step_at: Instant,
+    position_set_at: Instant,
+    store_damage: Option<String>,
+}
+
+impl<'a> Pass<'a> {
+    /// Reads everything once, starting at the key `position`, and repairs what it can. Returns the
+    /// first damage that only a rebuild can repair.
+    pub(super) async fn run(
+        gateway: &'a Gateway,
+        position: &Bytes,
+    ) -> Result<Option<String>, PassError> {
+        let (store, log) = (&gateway.groups.store, &gateway.groups.log);
+        let mut pass = Pass {
+            gateway,
+            total_bytes: store.stored_bytes() + log.health().retained_bytes,
+            read_bytes: 0,
+            next_step_at: Instant::now(),
+            position_set_at: Instant::now(),
+            store_damage: None,
+        };
+        pass.scrub_log().await?;
+        pass.flush().await?;
+        let mut scrubber = store.scrubber();
+        for range in ranges(gateway.groups.shards.count(), position) {
+            scrubber = pass.scrub_range(scrubber, range).await?;
+        }
+        gateway.groups.apply_on.run(move || drop(scrubber)).await;
+        // The pass has not seen the known stubs that have been deleted or moved in the meantime.
+        gateway.repair(&gateway.damage.stubs()).await?;
+        // Another node may give up its copies as soon as this pass counts as complete.
+        pass.flush().await?;
+        let deadline = Instant::now() + DISCARD_TIMEOUT;
+        while log.health().damaged_segments > 0 && Instant::now() < deadline {
+            sleep(DISCARD_POLL_INTERVAL).await;
+        }
+        Ok(pass.store_damage)
+    }
+
+    /// Flushes the store, because its scrubber only reads files. The write buffer keeps a copy of
+    /// the rows until the second flush, and that copy would hide their damage from a repair.
+    async fn flush(&self) -> Result<(), StoreError> {
+        for _ in 0..2 {
+            match self.gateway.flush_store().await {
+                // The files that exist can be verified anyway.
+                Err(error) if error.is_no_space() || error.is_damage() => {}
+                flushed => flushed?,
+            }
+        }
+        Ok(())
+    }
+
+    async fn scrub_log(&mut self) -> Result<(), LogError> {
+        let mut next = Some(ScrubPosition::default());
+        while let Some(position) = next {
+            let log = self.gateway.groups.log.clone();
+            let step = move || log.scrub(position, STEP_BYTES);
+            let scrubbed = self.gateway.groups.apply_on.run(step).await?;
+            next = scrubbed.next;
+            self.pace(scrubbed.bytes).await;
+        }
+        Ok(())
+    }
+
+    async fn scrub_range(
+        &mut self,
+        mut scrubber: Box<dyn Scrubber>,
+        range: Range<Bytes>,
+    ) -> Result<Box<dyn Scrubber>, StoreError> {
+        let mut next = Some(range.start);
+        while let Some(start) = next {
+            if self.position_set_at.elapsed() >= POSITION_INTERVAL {
+                self.position_set_at = Instant::now();
+                self.gateway.damage.set_position(start.clone());
+            }
+            let end = range.end.clone();
+            let step = move || {
+                let mut stubs = Vec::new();
+                let scrubbed =
+                    scrubber.step(&start[..]..&end[..], STEP_BYTES, &mut |(key, row)| {
+                        stubs.extend(StubRow::decode(key, row).map(|it| it.key().clone()));
+                    });
+                (scrubber, scrubbed, stubs)
+            };
+            let (returned, scrubbed, mut stubs) = self.gateway.groups.apply_on.run(step).await;
+            let scrubbed = scrubbed?;
+            (scrubber, next) = (returned, scrubbed.next);
+            if let Some(damage) = scrubbed.damage.filter(|_| self.store_damage.is_none()) {
+                tracing::error!(damage, "a scrub has found damage in the state store");
+                self.gateway.damage.set_store_damage(Some(damage.clone()));
+                self.store_damage = Some(damage);
+            }
+            stubs.sort();
+            stubs.dedup();
+            self.gateway.repair(&stubs).await?;
+            self.pace(scrubbed.bytes).await;
+        }
+        Ok(scrubber)
+    }
+
+    /// Reports the progress, and waits for as long as `bytes` bytes should have taken.
+    async fn pace(&mut self, bytes: u64) {
+        self.read_bytes += bytes;
+        let percent = (self.read_bytes * 100 / self.total_bytes.max(1)).min(99);
+        self.gateway.damage.advance_pass(bytes, percent as u32);
+        let rate = BYTES_PER_SECOND.max(self.total_bytes / PASS_SECONDS_MAX);
+        let due_at = self.next_step_at + Duration::from_micros(bytes * 1_000_000 / rate);
+        // A slow step does not entitle the following ones to a burst.
+        self.next_step_at = due_at.max(Instant::now());
+        sleep_until(self.next_step_at).await;
+    }
+}
+
+/// Divides all keys into ranges, of which the first starts at `position`. Damage ends the scrub of a
+/// range, so no range spans two groups.
+fn ranges(shard_count: u16, position: &Bytes) -> Vec<Range<Bytes>> {
+    let groups = (0..=u32::from(shard_count)).map(GroupId);
+    let mut bounds = Vec::from_iter(groups.map(|group| group_key_range(group).end));
+    bounds.extend([Bytes::new(), position.clone(), Bytes::from_static(END)]);
+    bounds.sort();
+    bounds.dedup();
+    let mut ranges = Vec::from_iter(bounds.windows(2).map(|it| it[0].clone()..it[1].clone()));
+    let first = ranges.partition_point(|range| range.start < *position);
+    ranges.rotate_left(first);
+    ranges
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pass_starts_at_its_position_and_covers_every_key() {
+        let position = Bytes::from_static(&[0, 0, 0, 1, 12]);
+        let ranges = ranges(1, &position);
+        let starts: [&[u8]; 4] = [&position, &[0, 0, 0, 2], &[], &[0, 0, 0, 1]];
+        let ends: [&[u8]; 4] = [&[0, 0, 0, 2], END, &[0, 0, 0, 1], &position];
+        assert!(ranges.iter().map(|it| &it.start[..]).eq(starts));
+        assert!(ranges.iter().map(|it| &it.end[..]).eq(ends));
+    }
+}

@@ -1,0 +1,129 @@
+//! Starts the passes of the scrubber, and decides when a damaged node rebuilds itself.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use squorum_cluster::{ClusterPeers, stopped};
+use squorum_proto::cluster::ScrubReport;
+use squorum_store::Store;
+use squorum_types::Feature;
+use tokio::sync::watch;
+use tokio::time::sleep;
+
+use super::pass::Pass;
+use super::rebuild::may_rebuild;
+use crate::operations::{Gateway, WeakGateway};
+
+const INTERVAL: Duration = Duration::from_millis(500);
+const RETRY_PAUSE: Duration = Duration::from_secs(30);
+
+pub(crate) struct Scrubber {
+    pub(crate) gateway: WeakGateway,
+    pub(crate) members: ClusterPeers,
+}
+
+impl Scrubber {
+    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
+        tokio::select! {
+            biased;
+            () = stopped(&mut shutdown) => {}
+            () = self.follow_cluster() => {}
+            () = self.scrub_repeatedly() => {}
+        }
+    }
+
+    /// Waits for the next round in which the cluster's feature level allows scrubbing.
+    async fn next_round(&self) -> Arc<Gateway> {
+        loop {
+            sleep(INTERVAL).await;
+            let is_enabled = |it: &Arc<Gateway>| {
+                Feature::Repair.is_enabled_at(it.groups.meta.stored_level.get())
+            };
+            if let Some(gateway) = self.gateway.get().filter(is_enabled) {
+                return gateway;
+            }
+        }
+    }
+
+    async fn scrub_repeatedly(&self) {
+        loop {
+            let gateway = self.next_round().await;
+            let (damage, groups) = (&gateway.damage, &gateway.groups);
+            let Some(start) = damage.begin_pass(groups.meta.wall()) else {
+                continue;
+            };
+            match Pass::run(&gateway, &start.position).await {
+                Ok(store_damage) => {
+                    damage.set_store_damage(store_damage);
+                    damage.complete_pass(&start, groups.meta.wall());
+                    save(&gateway, true).await;
+                    tracing::debug!("scrub complete");
+                }
+                Err(error) => {
+                    tracing::warn!(%error, "could not complete a scrub; will retry");
+                    damage.abandon_pass();
+                    sleep(RETRY_PAUSE).await;
+                }
+            }
+        }
+    }
+
+    /// Takes up the requests of the other members, and waits for a safe time to rebuild.
+    async fn follow_cluster(&self) {
+        let mut awaited_pass = None;
+        loop {
+            let gateway = self.next_round().await;
+            let damage = &gateway.damage;
+            gateway.observe_scrub_requests();
+            if !damage.is_saved() {
+                save(&gateway, false).await;
+            }
+            let Some(reason) = damage.store_damage() else {
+                awaited_pass = None;
+                continue;
+            };
+            // This pass makes the others fetch the bodies that only this node has.
+            let pass = *awaited_pass.get_or_insert_with(|| damage.request_pass());
+            let (node, membership) = (self.members.node_id(), self.members.membership.get());
+            if may_rebuild(node, pass, &membership, &self.members.observed()) {
+                damage.rebuild.send_replace(Some(reason));
+            }
+        }
+    }
+}
+
+/// Writes the scrubber's progress. `flushes` also makes it and the repairs durable.
+async fn save(gateway: &Gateway, flushes: bool) {
+    let (damage, store) = (Arc::clone(&gateway.damage), gateway.groups.store.clone());
+    let save = move || {
+        damage.save(&store)?;
+        if flushes { store.flush() } else { Ok(()) }
+    };
+    if let Err(error) = gateway.groups.apply_on.run(save).await {
+        tracing::debug!(%error, "could not save the progress of the scrubber");
+    }
+}
+
+impl Gateway {
+    /// Takes up the highest request number that any member has reported.
+    pub fn observe_scrub_requests(&self) {
+        let membership = self.cluster.membership.get();
+        let reports = membership
+            .members
+            .iter()
+            .filter_map(|it| self.cluster.view.report(it.node));
+        let numbers = reports.filter_map(|it| Some(it.scrub.as_ref()?.requested_pass));
+        self.damage.observe_request(numbers.max().unwrap_or(0));
+    }
+
+    /// Returns `None` if the feature level does not allow scrubbing yet.
+    pub fn scrub_report(&self, messages_max: usize) -> Option<ScrubReport> {
+        let log = self.groups.log.health();
+        let is_enabled = self.groups.meta.has_feature(Feature::Repair);
+        is_enabled.then(|| ScrubReport {
+            damaged_segments: log.damaged_segments as u32,
+            discarded_segments: log.discarded_segments,
+            ..self.damage.report(messages_max)
+        })
+    }
+}

@@ -1,0 +1,99 @@
+//! Finds damaged bodies, and adds outlines to the references that have none.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rocksdb::DB;
+use squorum_store::{BODY_TABLE, Row, StoreError, WriteBatch};
+
+use super::commit::{find_references, write};
+use super::files::Caching;
+use super::format::Reference;
+use super::{Bodies, BodyReader};
+use crate::error::store_error;
+use crate::options::scan_options;
+
+impl Bodies {
+    pub(crate) fn uncached_reader(&self) -> BodyReader<'_> {
+        BodyReader::new(&self.files, Caching::Bypassed)
+    }
+
+    /// Verifies the current bodies at `keys`, which must be sorted, and calls `visit` with the stubs.
+    /// Returns the first damage that no stub can stand in for.
+    pub(crate) fn scrub(
+        &self,
+        db: &DB,
+        keys: &[Vec<u8>],
+        visit: &mut dyn FnMut(Row<'_>),
+    ) -> Result<Option<StoreError>, StoreError> {
+        // The lock keeps a concurrent commit from deleting a row that we are about to write again.
+        let _writer = self.writer.lock();
+        let (mut converted, mut rescued) = (rocksdb::WriteBatch::default(), WriteBatch::new());
+        let (mut disk, mut value, mut damage) = (self.uncached_reader(), Vec::new(), None);
+        for (key, reference) in find_references(db, keys)? {
+            let error = match disk.read(&reference) {
+                Ok(row) => {
+                    let is_old = !reference.has_outline() && self.describe.get().is_some();
+                    if is_old && self.encode_reference(&reference, key, &row, &mut value) {
+                        converted.put(key, &value);
+                    }
+                    continue;
+                }
+                Err(error) if error.is_damage() => error,
+                Err(error) => return Err(error),
+            };
+            // A file that was deleted while it was open can still be read.
+            if let Ok(row) = self.reader().read(&reference) {
+                rescued.put(key, row);
+            } else if reference.has_outline() {
+                let stored = db.get(key).map_err(store_error)?.unwrap_or_default();
+                visit((
+                    key,
+                    &self.reader().resolve(key, &stored)?.unwrap_or_default(),
+                ));
+            } else {
+                damage.get_or_insert(error);
+            }
+        }
+        if !converted.is_empty() {
+            write(db, converted)?;
+        }
+        if !rescued.is_empty() {
+            let count = rescued.len();
+            tracing::warn!(
+                count,
+                "a body file is damaged; rewriting its messages from memory"
+            );
+            self.commit_locked(db, &rescued)?;
+        }
+        Ok(damage)
+    }
+
+    /// Returns `true` if a file is missing or truncated. Fails if stubs cannot stand in for the
+    /// bodies of such a file.
+    pub(crate) fn check_files(&self, db: &DB) -> Result<bool, StoreError> {
+        let mut damaged = BTreeMap::new();
+        for (file, usage) in self.ledger.lock().usages().clone() {
+            match self.files.check_length(file, &usage) {
+                Err(error) if error.is_damage() => drop(damaged.insert(file, error)),
+                checked => checked?,
+            }
+        }
+        for group in BTreeSet::from_iter(damaged.keys().map(|file| file.group)) {
+            let key = |table| [&group.to_be_bytes()[..], &[table]].concat();
+            let mut rows = db.raw_iterator_opt(scan_options(&key(BODY_TABLE + 1)));
+            rows.seek(key(BODY_TABLE));
+            while let Some((key, value)) = rows.item() {
+                let old = Reference::decode(key, value)?.filter(|it| !it.has_outline());
+                if let Some(error) = old.and_then(|it| damaged.get(&it.file)) {
+                    return Err(error.clone());
+                }
+                rows.next();
+            }
+            rows.status().map_err(store_error)?;
+        }
+        for error in damaged.values() {
+            tracing::warn!(%error, "a body file is damaged; its messages need a repair");
+        }
+        Ok(!damaged.is_empty())
+    }
+}

@@ -1,0 +1,169 @@
+//! Verifies the store's files.
+//!
+//! The scrubber reads through a second, read-only instance of the database. That instance shares
+//! neither the block cache nor the open files, so it also notices a damaged manifest and a table file
+//! that was deleted while it was open.
+
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::ops::Range;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use rocksdb::DB;
+use squorum_store::{Row, Scrubbed, Scrubber, StoreError};
+
+use crate::Options;
+use crate::bodies::Reference;
+use crate::database::Database;
+use crate::disk::evict;
+use crate::error::{open_error, store_error};
+use crate::options::scan_options;
+
+/// The instance keeps the disk space of the files that it has open, so it is replaced regularly.
+const INSTANCE_LIFETIME: Duration = Duration::from_secs(60);
+const OPTIONS: Options = Options {
+    memtable_bytes: 0,
+    block_cache_bytes: 2 << 20,
+    open_files_max: 24,
+    background_jobs: 0,
+};
+
+pub(crate) struct RocksScrubber {
+    /// This field must come first, so that the instance is closed before the database.
+    instance: Option<(Instant, DB)>,
+    has_evicted: bool,
+    database: Arc<Database>,
+}
+
+impl RocksScrubber {
+    pub(crate) fn new(database: Arc<Database>) -> RocksScrubber {
+        RocksScrubber {
+            instance: None,
+            has_evicted: false,
+            database,
+        }
+    }
+
+    fn try_step(
+        &mut self,
+        range: &Range<&[u8]>,
+        bytes_max: u64,
+        visit: &mut dyn FnMut(Row<'_>),
+    ) -> Result<Scrubbed, StoreError> {
+        let recent = self.instance.take();
+        let instance = match recent.filter(|(at, _)| at.elapsed() < INSTANCE_LIFETIME) {
+            Some(instance) => instance,
+            None => (Instant::now(), open_read_only(&self.database)?),
+        };
+        let scrubbed = scan(&self.database, &instance.1, range, bytes_max, visit)?;
+        self.instance = Some(instance);
+        Ok(scrubbed)
+    }
+}
+
+impl Scrubber for RocksScrubber {
+    fn step(
+        &mut self,
+        range: Range<&[u8]>,
+        bytes_max: u64,
+        visit: &mut dyn FnMut(Row<'_>),
+    ) -> Result<Scrubbed, StoreError> {
+        if !std::mem::replace(&mut self.has_evicted, true) {
+            evict_files(self.database.path());
+        }
+        if let Ok(scrubbed) = self.try_step(&range, bytes_max, visit) {
+            return Ok(scrubbed);
+        }
+        // A compaction may have deleted a file of the instance. That cannot happen a second time.
+        self.database
+            .disable_file_deletions()
+            .map_err(store_error)?;
+        let repeated = self.try_step(&range, bytes_max, visit);
+        self.database.enable_file_deletions().map_err(store_error)?;
+        match repeated {
+            Err(error) if error.is_damage() => Ok(Scrubbed {
+                damage: Some(error.to_string()),
+                ..Scrubbed::default()
+            }),
+            repeated => repeated,
+        }
+    }
+}
+
+fn open_read_only(database: &Database) -> Result<DB, StoreError> {
+    let names = |db: &DB| {
+        let files = db.live_files().map_err(store_error)?;
+        Ok::<_, StoreError>(BTreeSet::from_iter(files.into_iter().map(|it| it.name)))
+    };
+    let (path, before) = (database.path(), names(database)?);
+    let instance = DB::open_for_read_only(&OPTIONS.database(&OPTIONS.block_cache()), path, false);
+    let instance = instance.map_err(|error| match open_error(path, error) {
+        // The database itself was opened with the same format.
+        StoreError::Incompatible { reason, .. } => StoreError::Corruption(reason),
+        error => error,
+    })?;
+    // A truncated manifest is valid, but describes an earlier state.
+    let (listed, after) = (names(&instance)?, names(database)?);
+    match before.intersection(&after).find(|it| !listed.contains(*it)) {
+        Some(name) => Err(StoreError::Corruption(format!(
+            "the manifest does not list {}{name}",
+            path.display()
+        ))),
+        None => Ok(instance),
+    }
+}
+
+fn scan(
+    database: &Database,
+    instance: &DB,
+    range: &Range<&[u8]>,
+    bytes_max: u64,
+    visit: &mut dyn FnMut(Row<'_>),
+) -> Result<Scrubbed, StoreError> {
+    let mut options = scan_options(range.end);
+    options.fill_cache(false);
+    let mut rows = instance.raw_iterator_opt(options);
+    rows.seek(range.start);
+    let mut disk = database.bodies.uncached_reader();
+    let (mut scrubbed, mut suspects) = (Scrubbed::default(), Vec::new());
+    while let Some((key, value)) = rows.item() {
+        if scrubbed.bytes >= bytes_max {
+            scrubbed.next = Some(Bytes::copy_from_slice(key));
+            break;
+        }
+        scrubbed.bytes += (key.len() + value.len()) as u64;
+        match Reference::decode(key, value)? {
+            None => visit((key, value)),
+            Some(reference) => {
+                scrubbed.bytes += reference.length();
+                // The message may have been deleted since, and its file with it.
+                if !reference.has_outline() || disk.read(&reference).is_err() {
+                    suspects.push(key.to_vec());
+                }
+            }
+        }
+        rows.next();
+    }
+    let status = rows.status();
+    status.map_err(|error| open_error(database.path(), error))?;
+    if !suspects.is_empty() {
+        let damage = database.bodies.scrub(database, &suspects, visit)?;
+        scrubbed.damage = damage.map(|error| error.to_string());
+    }
+    Ok(scrubbed)
+}
+
+/// Drops RocksDB's files from the page cache.
+fn evict_files(path: &Path) {
+    for entry in fs::read_dir(path).into_iter().flatten().flatten() {
+        // Closing any descriptor of the lock file would release the process's lock on it.
+        if entry.file_name() != "LOCK"
+            && let (Ok(file), Ok(metadata)) = (File::open(entry.path()), entry.metadata())
+        {
+            evict(&file, 0..metadata.len());
+        }
+    }
+}
