@@ -31,7 +31,7 @@ SCRUBBED = {"body", "table", "manifest", "current", "segment"}
 # The node repairs these without giving up its data.
 KEEPS_ID = {"body", "options", "id", "starts"}
 EXPECTED = re.compile(
-    "a scrub has found damage|lost acknowledged data|aborting because of a fatal error|restarting"
+    "a scrub has found damage|lost acknowledged data|aborting because of a fatal error|is corrupt"
 )
 
 
@@ -97,7 +97,8 @@ def test_a_damaged_file_is_repaired(start_cluster, kind, harm, state):
     if state == "stopped":
         wait_until_repaired(cluster, node)
     overview = damage.scrub(entry, status=None)
-    if state == "running" and kind in SCRUBBED:
+    # A compaction may rewrite a deleted table from its open descriptor before the scrub gets there.
+    if state == "running" and kind in SCRUBBED and (kind, harm) != ("table", "deleted"):
         assert has_found_damage(overview) or "from memory" in node.log_tail(1000), overview
     wait_until_repaired(cluster, node)
 
@@ -115,7 +116,7 @@ def test_a_damaged_file_is_repaired(start_cluster, kind, harm, state):
 
 
 @pytest.mark.long("rebuilds two nodes")
-def test_two_nodes_with_damaged_tables_rebuild_one_after_the_other(start_cluster):
+def test_two_nodes_with_damaged_stores_rebuild_one_after_the_other(start_cluster):
     cluster = start_cluster(3, shards=1)
     entry, *damaged = cluster.nodes
     queue = queue_on(entry, "kept")
@@ -126,7 +127,7 @@ def test_two_nodes_with_damaged_tables_rebuild_one_after_the_other(start_cluster
     damage.damage(entry, damage.in_files([entry], sent)[:50])
     for node in damaged:
         node.expected_errors.append(EXPECTED)
-        HARMS["deleted"](max(node.data_dir.glob(FILES["table"]), key=used_bytes))
+        max(node.data_dir.glob(FILES["manifest"])).unlink()
     damage.scrub(entry, status=1)
     wait_for(lambda: former.isdisjoint(it["id"] for it in entry.status()["nodes"]))
     cluster.wait_until_well()

@@ -63,7 +63,8 @@ def test_ten_damaged_bodies_on_a_single_node(start_node, repository):
 
     assert listed(repository.create(node)["backup"]) == lost
     assert damage.named(damage.scrub(node, status=1)) == lost
-    wait_for(lambda: [it["code"] for it in node.status()["findings"]] == ["messages-damaged"])
+    wait_for(lambda: "messages-damaged" in [it["code"] for it in node.status()["findings"]])
+    assert node.status()["verdict"] != "well"
     assert node.metric("squorum_damaged_messages") == 10
     node.kill()
     assert listed(repository.salvage(node.data_dir)["backup"]) == lost

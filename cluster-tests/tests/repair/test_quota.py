@@ -23,8 +23,8 @@ def test_a_node_survives_an_exceeded_quota(make_node, directory):
     sent = damage.send(queue, 200 if directory == "state/bodies" else 20)
     quota.exceed()
     damage.scrub(node)
-    node.wait_for_log("quota exceeded")
-    assert node.is_running()
+    wait_for(lambda: "quota exceeded" in str(node.status()["findings"]))
+    assert node.is_ready()
     quota.make_room()
     if directory == "state":
         node.wait_for_log("which has room again")

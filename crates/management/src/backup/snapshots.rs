@@ -149,13 +149,13 @@ impl HeldSnapshots {
             Ok((chunks, stubs, next))
         });
         let ((chunks, stubs, next), failure) = or_failure(listed.await);
-        let verdicts = gateway.repair(&stubs).await.unwrap_or_default();
+        let verdicts = gateway.repair(&stubs).await;
         let is_needed = |it: &Verdict| matches!(it, Verdict::Lost | Verdict::Unanswered);
         ListChunksResponse {
             chunks,
             next,
             failure,
-            is_outdated: !verdicts.iter().all(is_needed),
+            is_outdated: !verdicts.is_ok_and(|it| it.iter().all(is_needed)),
         }
     }
 

@@ -1,6 +1,7 @@
 //! What this node knows about damage on its disk, and how far its scrubber has come.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -28,6 +29,8 @@ pub struct Damage {
     state: Mutex<State>,
     /// The record that was written last. The lock keeps the writes in order.
     saved: Mutex<ScrubRecord>,
+    /// Whether a receive through this node has ever met a stub, on any replica.
+    pub(crate) has_received_stub: AtomicBool,
     /// Wakes the repairer.
     pub(super) found: Notify,
     /// The damage because of which the node should rebuild itself, once that is safe.
@@ -103,6 +106,7 @@ impl Damage {
         Ok(Damage {
             state: Mutex::new(state),
             saved: Mutex::new(record),
+            has_received_stub: AtomicBool::new(false),
             found: Notify::new(),
             rebuild: watch::Sender::new(None),
         })
@@ -198,7 +202,8 @@ impl Damage {
         (!state.stubs.is_empty()).then(|| keys.collect())
     }
 
-    pub(super) fn stubs(&self) -> Vec<Bytes> {
+    /// Returns the keys of the known stubs, in order.
+    pub fn stubs(&self) -> Vec<Bytes> {
         self.state.lock().stubs.keys().cloned().collect()
     }
 
@@ -206,7 +211,11 @@ impl Damage {
     pub(super) fn stubs_of(&self, shard: ShardId) -> (Vec<Bytes>, bool) {
         let state = self.state.lock();
         let keys = state.stubs.range(shard_range(shard)).map(|it| it.0.clone());
-        (keys.collect(), state.doubts > state.settled_doubts)
+        let has_doubts = state.doubts > state.settled_doubts;
+        (
+            keys.collect(),
+            has_doubts || state.report.has_uncounted_messages,
+        )
     }
 
     /// Takes up the highest request number that another member has reported.

@@ -150,7 +150,7 @@ impl Gateway {
     }
 
     /// Asks one node for the bodies that are still missing, and stores those that it has. Returns
-    /// `false` if it did not respond.
+    /// `false` if it did not respond, or if a body could not be stored.
     pub(super) async fn fetch_from(
         &self,
         node: NodeId,
@@ -158,6 +158,7 @@ impl Gateway {
         wanted: &mut [Wanted],
     ) -> Result<bool, StoreError> {
         let mut open = Vec::from_iter(wanted.iter_mut().filter(|it| it.is_open()));
+        let mut has_stored_all = true;
         // Every response settles at least one stub.
         while !open.is_empty() {
             let bodies = open.iter().map(|it| it.request()).collect();
@@ -180,9 +181,10 @@ impl Gateway {
                 .zip(self.fill_stubs(shard, bodies).await?)
             {
                 stub.verdict = verdict;
+                has_stored_all &= verdict != Verdict::Unanswered;
             }
         }
-        Ok(true)
+        Ok(has_stored_all)
     }
 
     async fn request_bodies(

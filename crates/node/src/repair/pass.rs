@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use squorum_consensus::group_key_range;
-use squorum_log::{LogError, ScrubPosition};
+use squorum_log::{Health, LogError, ScrubPosition};
 use squorum_queue::StubRow;
 use squorum_store::{Scrubber, Store, StoreError};
 use squorum_types::GroupId;
@@ -59,7 +59,8 @@ impl<'a> Pass<'a> {
             position_set_at: Instant::now(),
             store_damage: None,
         };
-        pass.scrub_log().await?;
+        let discarded = log.health().discarded_segments;
+        let is_log_damaged = pass.scrub_log().await?;
         pass.flush().await?;
         let mut scrubber = store.scrubber();
         for range in ranges(gateway.groups.shards.count(), position) {
@@ -71,7 +72,11 @@ impl<'a> Pass<'a> {
         // Another node may give up its copies as soon as this pass counts as complete.
         pass.flush().await?;
         let deadline = Instant::now() + DISCARD_TIMEOUT;
-        while log.health().damaged_segments > 0 && Instant::now() < deadline {
+        // The log's writer may not have counted a damaged segment yet.
+        let is_pending = |it: Health| {
+            it.damaged_segments > 0 || (is_log_damaged && it.discarded_segments == discarded)
+        };
+        while is_pending(log.health()) && Instant::now() < deadline {
             sleep(DISCARD_POLL_INTERVAL).await;
         }
         Ok(pass.store_damage)
@@ -90,16 +95,18 @@ impl<'a> Pass<'a> {
         Ok(())
     }
 
-    async fn scrub_log(&mut self) -> Result<(), LogError> {
-        let mut next = Some(ScrubPosition::default());
+    /// Returns `true` if a segment is damaged.
+    async fn scrub_log(&mut self) -> Result<bool, LogError> {
+        let (mut next, mut is_damaged) = (Some(ScrubPosition::default()), false);
         while let Some(position) = next {
             let log = self.gateway.groups.log.clone();
             let step = move || log.scrub(position, STEP_BYTES);
             let scrubbed = self.gateway.groups.apply_on.run(step).await?;
             next = scrubbed.next;
+            is_damaged |= scrubbed.damaged_segment.is_some();
             self.pace(scrubbed.bytes).await;
         }
-        Ok(())
+        Ok(is_damaged)
     }
 
     async fn scrub_range(

@@ -55,15 +55,6 @@ impl Gateway {
         Ok(())
     }
 
-    /// Returns the keys of this node's stubs, or `None` while a pass is still looking for some.
-    pub fn known_stubs(&self) -> Option<Vec<Bytes>> {
-        let mut all = Vec::new();
-        for (keys, may_have_others) in self.all_shards().map(|it| self.damage.stubs_of(it)) {
-            all.extend((!may_have_others).then_some(keys)?);
-        }
-        Some(all)
-    }
-
     /// Fills stubs from the store that this node used before it rebuilt itself.
     pub async fn repair_from(&self, old: &StateStore, keys: Vec<Bytes>) -> Result<(), StoreError> {
         let (store, apply_on) = (&self.groups.store, self.groups.apply_on);

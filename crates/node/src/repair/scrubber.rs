@@ -116,6 +116,24 @@ impl Gateway {
         self.damage.observe_request(numbers.max().unwrap_or(0));
     }
 
+    /// Returns `true` if every member has completed the pass `number` and lacks no body, or if the
+    /// feature level does not allow scrubbing yet.
+    pub fn has_every_body(&self, number: u64) -> bool {
+        let Some(own) = self.scrub_report(0) else {
+            return true;
+        };
+        let is_complete = |it: &ScrubReport| {
+            it.completed_pass >= number && it.damaged_message_count + it.unresolved_messages == 0
+        };
+        let (view, membership) = (&self.cluster.view, self.cluster.membership.get());
+        let others = membership
+            .members
+            .iter()
+            .filter(|it| it.node != view.node());
+        let mut reports = others.map(|it| view.report(it.node));
+        is_complete(&own) && reports.all(|it| it.is_some_and(|it| it.scrub.iter().any(is_complete)))
+    }
+
     /// Returns `None` if the feature level does not allow scrubbing yet.
     pub fn scrub_report(&self, messages_max: usize) -> Option<ScrubReport> {
         let log = self.groups.log.health();

@@ -21,6 +21,8 @@ use crate::operations::WeakGateway;
 use crate::replicas::Digests;
 use crate::workers::uses_tls_with_all_members;
 
+/// The operating system's description of `EDQUOT`. RocksDB does not expose error codes.
+const QUOTA_EXCEEDED: &str = "quota exceeded";
 /// Maximum number of damaged messages that gossip names.
 const DAMAGED_MESSAGES_MAX: usize = 10;
 
@@ -101,8 +103,10 @@ impl ReportSource for Reports {
     fn state_failure(&self) -> Option<String> {
         let failure = self.started.get()?.groups.store.failure()?;
         // Do not report a full disk as a failure. `squorum status` already warns about full disks
-        // separately, and the state store recovers once space is freed.
-        (!failure.is_no_space()).then(|| failure.to_string())
+        // separately, and the state store recovers once space is freed. An exceeded quota does not
+        // show in the free space, however.
+        let text = failure.to_string();
+        (!failure.is_no_space() || text.contains(QUOTA_EXCEEDED)).then_some(text)
     }
 
     fn rejected(&self) -> Vec<RejectedPeer> {

@@ -33,9 +33,19 @@ pub(crate) struct ReplicaManager {
     pub(crate) on_fatal: Arc<dyn Fn(String) + Send + Sync>,
 }
 
-/// The replicas that have stopped for good but have not been deleted yet, each with the index for
-/// its tombstone.
-type Deletions = BTreeMap<ShardId, u64>;
+/// The log cannot free any segment while it has the entries of a stopped replica. Such a replica is
+/// therefore only kept for other nodes until this much more has been written.
+const OFFER_LOG_BYTES_MAX: u64 = 128 << 20;
+
+/// A replica that has stopped for good but has not been deleted yet.
+#[derive(Clone, Copy, Debug)]
+struct Deletion {
+    tombstone_index: u64,
+    /// The number of bytes that the log had written when the replica stopped.
+    written_bytes: u64,
+}
+
+type Deletions = BTreeMap<ShardId, Deletion>;
 
 impl ReplicaManager {
     /// Runs until shutdown. A replica is never left half started or half stopped.
@@ -87,16 +97,21 @@ impl ReplicaManager {
             deletions.extend(
                 self.stop(shard, shutdown)
                     .await?
-                    .map(|index| (shard.id, index)),
+                    .map(|index| (shard.id, self.deletion(index))),
             );
         }
-        for (id, settled_index) in deletions.clone() {
+        for (id, deletion) in deletions.clone() {
             let group = GroupId::for_shard(id);
             // A shard that has been given back cannot wait, because its new replica has to start.
-            if !known.holds(self.parts.node, group) && self.is_needed(id, shutdown).await {
+            if !known.holds(self.parts.node, group) && self.is_needed(id, deletion, shutdown).await
+            {
                 continue;
             }
-            match self.parts.delete_replica(group, settled_index).await {
+            match self
+                .parts
+                .delete_replica(group, deletion.tombstone_index)
+                .await
+            {
                 Ok(()) => {
                     tracing::info!(%group, "deleted a replica that has moved to another node");
                     deletions.remove(&id);
@@ -109,16 +124,31 @@ impl ReplicaManager {
         Ok(())
     }
 
-    /// Returns `true` if a stopped replica may have the last intact copy of a message.
-    async fn is_needed(&self, shard: ShardId, shutdown: &mut watch::Receiver<bool>) -> bool {
+    fn deletion(&self, tombstone_index: u64) -> Deletion {
+        Deletion {
+            tombstone_index,
+            written_bytes: self.parts.log.health().written_bytes,
+        }
+    }
+
+    /// Offers a stopped replica to the shard's holders. Returns `true` if it should be kept, because
+    /// it may still have the last intact copy of a message.
+    async fn is_needed(
+        &self,
+        shard: ShardId,
+        deletion: Deletion,
+        shutdown: &mut watch::Receiver<bool>,
+    ) -> bool {
         let Some(gateway) = self.parts.gateway.get() else {
             return true;
         };
-        tokio::select! {
+        let is_done = tokio::select! {
             biased;
-            () = stopped(shutdown) => true,
-            is_done = gateway.offer_replica(shard) => !is_done,
-        }
+            () = stopped(shutdown) => return true,
+            is_done = gateway.offer_replica(shard) => is_done,
+        };
+        !is_done
+            && self.parts.log.health().written_bytes < deletion.written_bytes + OFFER_LOG_BYTES_MAX
     }
 
     async fn start(&self, shard: &ShardHandle) -> Result<(), NodeError> {
@@ -154,7 +184,7 @@ impl ReplicaManager {
         if restart_alone(&self.parts, shard.id, restart, wall).await? {
             return self.start(shard).await;
         }
-        deletions.insert(shard.id, 0);
+        deletions.insert(shard.id, self.deletion(0));
         Ok(())
     }
 

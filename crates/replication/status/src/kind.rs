@@ -292,9 +292,10 @@ finding_kinds! {
         severities: [Warning, Critical],
         meaning: "A scrub has found damage in a member's state store or write-ahead log. The member \
             repairs it by itself. The finding is critical if the cluster cannot rebuild the \
-            member, because it has fewer than three members or all of them are damaged.",
+            member, because one of its Raft groups has fewer than three voters or no undamaged one.",
         action: "Check the member's disk, and keep all members running. If the finding is critical, \
-            stop the nodes and run `squorum backup salvage`.",
+            run `squorum backup create` before you stop any node. If that fails, stop the nodes and \
+            run `squorum backup salvage`.",
         page: ("Damaged data", "operate/damaged-data.md"),
     }
     DiskNearlyFull {

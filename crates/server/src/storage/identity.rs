@@ -14,7 +14,11 @@ use crate::data_directory::DataDirectory;
 
 /// Rewrites the `node-id` file if it contradicts the store. Returns the boot count that the store has.
 pub(super) fn restore(directory: &DataDirectory, store: &RocksStore) -> anyhow::Result<u64> {
-    let copy: Option<IdentityRecord> = LocalRow::Identity.read(store)?;
+    let copy: Option<IdentityRecord> = match LocalRow::Identity.read(store) {
+        // The store has recorded the damage, which is handled once the node runs.
+        Err(error) if error.is_damage() => None,
+        copy => copy?,
+    };
     // A node that is in no cluster yet may take a new ID.
     let Some((copy, _)) = copy.zip(read_record(store)?) else {
         return Ok(0);

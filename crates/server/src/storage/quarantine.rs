@@ -3,7 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use squorum_management::ManagedNode;
+use squorum_node::Gateway;
 use squorum_store::Store;
 use squorum_store_rocksdb::{Options, RocksStore};
 use squorum_types::NodeId;
@@ -12,35 +14,41 @@ use crate::data_directory::DataDirectory;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Waits until this node has rejoined the cluster under its new ID and replaced the old one. It then
-/// takes the bodies that it could get from no other member, and deletes the quarantined data.
+/// Waits until this node has rejoined the cluster under its new ID and replaced the old one, and until
+/// no member lacks a body. It then deletes the quarantined data.
 pub(crate) async fn delete_quarantined(
     node: Arc<ManagedNode>,
     lost: NodeId,
     directory: DataDirectory,
 ) {
     node.replaced(lost).await;
-    let path = directory.path().display();
-    let rescued = rescue_bodies(&node, &directory).await;
-    match rescued.and_then(|()| Ok(directory.delete_quarantined()?)) {
+    let (gateway, path) = (node.gateway(), directory.path().display());
+    let (pass, mut tried) = (gateway.damage.request_pass(), Vec::new());
+    while !gateway.has_every_body(pass) {
+        let stubs = gateway.damage.stubs();
+        if !stubs.is_empty() && stubs != tried {
+            if let Err(error) = rescue_bodies(gateway, &directory, &stubs).await {
+                tracing::warn!(%error, "cannot read the quarantined data in {path}");
+            }
+            tried = stubs;
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+    match directory.delete_quarantined() {
         Ok(()) => tracing::info!("rejoined the cluster and deleted the quarantined data"),
         Err(error) => tracing::warn!(%error, "cannot delete the quarantined data in {path}"),
     }
 }
 
-async fn rescue_bodies(node: &ManagedNode, directory: &DataDirectory) -> anyhow::Result<()> {
-    let stubs = loop {
-        match node.gateway().known_stubs() {
-            Some(stubs) if stubs.is_empty() => return Ok(()),
-            Some(stubs) => break stubs,
-            None => tokio::time::sleep(POLL_INTERVAL).await,
-        }
-    };
+async fn rescue_bodies(
+    gateway: &Gateway,
+    directory: &DataDirectory,
+    stubs: &[Bytes],
+) -> anyhow::Result<()> {
     for path in directory.quarantined_stores() {
         let open = move || RocksStore::open(&path, &Options::default());
-        // A store that does not open stays, so that an expert can still look at it.
         let old = tokio::task::spawn_blocking(open).await??.handle();
-        let repaired = node.gateway().repair_from(&old, stubs.clone()).await;
+        let repaired = gateway.repair_from(&old, stubs.to_vec()).await;
         tokio::task::spawn_blocking(move || drop(old)).await?;
         repaired?;
     }

@@ -58,6 +58,10 @@ pub fn create(
                 progress.note("Starting again, because the cluster is repairing damaged data.");
                 attempt += 1;
             }
+            Ok((manifest, true)) => {
+                progress.note("The cluster is still repairing damaged data. A later backup will lack fewer messages.");
+                break manifest;
+            }
             copied => break copied?.0,
         }
     };

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use squorum_proto::queue as proto;
@@ -166,6 +167,7 @@ impl Gateway {
                     decrypted.key_error = Some(error);
                 }
                 Err(DecryptError::Damaged) => {
+                    self.damage.has_received_stub.store(true, Ordering::Relaxed);
                     blocked_groups.extend(id_and_group(&message).map(|(_, group)| group));
                     decrypted.unreadable.push(reference);
                 }

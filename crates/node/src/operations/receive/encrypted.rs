@@ -9,6 +9,7 @@
 //!    queue.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -55,6 +56,12 @@ impl Gateway {
     /// levels, an unreadable message causes the whole receive to fail and be undone.
     pub(super) fn can_defer(&self) -> bool {
         self.groups.shards.all_have(Feature::DeferredMessages)
+    }
+
+    /// Returns `true` if there is reason to expect unreadable messages.
+    pub(super) fn may_defer(&self) -> bool {
+        self.encryptor.kms_options.is_some()
+            || self.damage.has_received_stub.load(Ordering::Relaxed)
     }
 
     pub(super) fn kms_deadline(&self, queue: &QueueInfo, params: &ReceiveParams) -> Instant {

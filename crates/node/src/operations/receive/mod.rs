@@ -93,7 +93,7 @@ impl Gateway {
             attempt_hash: attempt_hash(queue, &request.attempt_id),
             is_short_poll: wait_seconds == 0,
         };
-        let is_held = self.encryptor.kms_options.is_some() && params.visibility_seconds(queue) == 0;
+        let is_held = params.visibility_seconds(queue) == 0 && self.may_defer();
         if is_held {
             params.visibility_timeout_seconds = Some(HOLD_SECONDS);
             // If the client requested a visibility timeout of 0, a retry never returns the result

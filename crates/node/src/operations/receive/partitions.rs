@@ -13,6 +13,7 @@ use squorum_types::service::{Delivery, QueueInfo, ServiceError};
 use tokio::time::{Instant, timeout_at};
 
 use super::ReceiveParams;
+use super::encrypted::ONLY_STUBS;
 use crate::error::unavailable;
 use crate::operations::Gateway;
 use crate::replicas::ReceivePermit;
@@ -288,7 +289,9 @@ impl Tally {
         match result {
             Ok(Some(delivery)) => return Ok(Some(delivery)),
             Ok(None) => self.any_empty = true,
-            Err(error @ ServiceError::Unavailable { .. }) => self.failure = Some(error),
+            Err(error @ ServiceError::Unavailable { .. }) if error != ONLY_STUBS => {
+                self.failure = Some(error)
+            }
             Err(error) => return Err(error),
         }
         Ok(None)

@@ -145,8 +145,8 @@ fn storage(
              others have verified their data, provided that its `seeds` name them."
         }
         false => {
-            "The cluster cannot rebuild this node. Stop the nodes and use `squorum backup salvage` as \
-             described in docs/operate/damaged-data.md."
+            "The cluster cannot rebuild this node, and the node may not start again. Run `squorum backup \
+             create` now. If that fails, stop the nodes and run `squorum backup salvage`."
         }
     };
     let what = format!("the state store of node {node} is damaged");

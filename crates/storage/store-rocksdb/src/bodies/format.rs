@@ -1,8 +1,8 @@
 //! The formats of body files and references, which `docs/internals/storage-formats.md` specifies.
 
-use bytes::{Buf, BufMut};
+use bytes::{Buf, BufMut, Bytes};
 use prost::encoding::{decode_varint, encode_varint};
-use squorum_store::stub::checksum;
+use squorum_store::stub::{checksum, row_from_outline};
 use squorum_store::{BodyOwner, StoreError, body_owner};
 
 const REFERENCE_TAG: u8 = 0xFF;
@@ -61,6 +61,12 @@ impl Reference {
 
     pub(crate) fn has_outline(&self) -> bool {
         self.outline_bytes > 0
+    }
+
+    /// Builds a row with a stub from the outline in `value`, which is the encoded reference.
+    pub(super) fn stub(&self, key: &[u8], value: &[u8]) -> Option<Bytes> {
+        let outline = &value[value.len() - self.outline_bytes..];
+        row_from_outline(key, outline, self.length as usize)
     }
 
     /// Decodes the value of a row. Returns `None` if it is not a reference.

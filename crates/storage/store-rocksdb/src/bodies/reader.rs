@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use squorum_store::StoreError;
-use squorum_store::stub::{checksum, row_from_outline};
+use squorum_store::stub::checksum;
 
 use super::files::{Caching, Files};
 use super::format::{FileId, Reference};
@@ -44,8 +44,7 @@ impl<'a> BodyReader<'a> {
             return Ok(None);
         };
         let row = self.read(&reference).or_else(|error| {
-            let outline = &value[value.len() - reference.outline_bytes..];
-            let stub = row_from_outline(key, outline, reference.length as usize);
+            let stub = reference.stub(key, value);
             stub.filter(|_| error.is_damage()).ok_or(error)
         });
         row.map(Some)

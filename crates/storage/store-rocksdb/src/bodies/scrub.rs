@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use bytes::Bytes;
 use rocksdb::DB;
 use squorum_store::{BODY_TABLE, Row, StoreError, WriteBatch};
 
@@ -11,6 +12,15 @@ use super::format::Reference;
 use super::{Bodies, BodyReader};
 use crate::error::store_error;
 use crate::options::scan_options;
+
+/// What a scrub does about one reference.
+enum Change {
+    /// Replaces it with one that has an outline.
+    Convert(Vec<u8>),
+    /// Writes the row again.
+    Rescue(Bytes),
+    Report(StoreError),
+}
 
 impl Bodies {
     pub(crate) fn uncached_reader(&self) -> BodyReader<'_> {
@@ -25,33 +35,51 @@ impl Bodies {
         keys: &[Vec<u8>],
         visit: &mut dyn FnMut(Row<'_>),
     ) -> Result<Option<StoreError>, StoreError> {
+        // A bad sector can take seconds to read, so commits must be able to continue meanwhile.
+        let (_pin, references) = self.pin(|| find_references(db, keys));
+        let (mut disk, mut changes) = (self.uncached_reader(), Vec::new());
+        for (key, reference) in references? {
+            let change = match disk.read(&reference) {
+                Ok(row) => {
+                    let mut value = Vec::new();
+                    let is_old = !reference.has_outline() && self.describe.get().is_some();
+                    let fits = is_old && self.encode_reference(&reference, key, &row, &mut value);
+                    fits.then_some(Change::Convert(value))
+                }
+                Err(error) if !error.is_damage() => return Err(error),
+                // A file that was deleted while it was open can still be read.
+                Err(error) => Some(match self.reader().read(&reference) {
+                    Ok(row) => Change::Rescue(row),
+                    Err(_) => Change::Report(error),
+                }),
+            };
+            changes.extend(change.map(|change| (&key[..], reference, change)));
+        }
+        self.apply_changes(db, changes, visit)
+    }
+
+    fn apply_changes(
+        &self,
+        db: &DB,
+        changes: Vec<(&[u8], Reference, Change)>,
+        visit: &mut dyn FnMut(Row<'_>),
+    ) -> Result<Option<StoreError>, StoreError> {
         // The lock keeps a concurrent commit from deleting a row that we are about to write again.
         let _writer = self.writer.lock();
         let (mut converted, mut rescued) = (rocksdb::WriteBatch::default(), WriteBatch::new());
-        let (mut disk, mut value, mut damage) = (self.uncached_reader(), Vec::new(), None);
-        for (key, reference) in find_references(db, keys)? {
-            let error = match disk.read(&reference) {
-                Ok(row) => {
-                    let is_old = !reference.has_outline() && self.describe.get().is_some();
-                    if is_old && self.encode_reference(&reference, key, &row, &mut value) {
-                        converted.put(key, &value);
-                    }
-                    continue;
-                }
-                Err(error) if error.is_damage() => error,
-                Err(error) => return Err(error),
-            };
-            // A file that was deleted while it was open can still be read.
-            if let Ok(row) = self.reader().read(&reference) {
-                rescued.put(key, row);
-            } else if reference.has_outline() {
-                let stored = db.get(key).map_err(store_error)?.unwrap_or_default();
-                visit((
-                    key,
-                    &self.reader().resolve(key, &stored)?.unwrap_or_default(),
-                ));
-            } else {
-                damage.get_or_insert(error);
+        let mut damage = None;
+        for (key, reference, change) in changes {
+            let stored = db.get(key).map_err(store_error)?.unwrap_or_default();
+            if Reference::decode(key, &stored)? != Some(reference) {
+                continue;
+            }
+            match change {
+                Change::Convert(value) => converted.put(key, value),
+                Change::Rescue(row) => rescued.put(key, row),
+                Change::Report(error) => match reference.stub(key, &stored) {
+                    Some(row) => visit((key, &row)),
+                    None => damage = damage.or(Some(error)),
+                },
             }
         }
         if !converted.is_empty() {
