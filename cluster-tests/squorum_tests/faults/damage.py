@@ -60,8 +60,9 @@ def flip(path: Path, offset: int, bit: int = 0) -> None:
         file.write(bytes([byte ^ (1 << bit)]))
 
 
-def places(node: Node, ids: Iterable[str]) -> dict[str, list[tuple[Path, int]]]:
-    """Finds messages in the body files by their ID, which is not encrypted."""
+def places(node: Node, ids: Iterable[str], source: str = "") -> dict[str, list[tuple[Path, int]]]:
+    """Finds messages in the body files by their ID, which is not encrypted. With the ARN of a `source`,
+    it finds only dead letters, and not the deleted rows from which they were moved."""
     contents = {}
     for path in body_files(node):
         try:
@@ -71,15 +72,17 @@ def places(node: Node, ids: Iterable[str]) -> dict[str, list[tuple[Path, int]]]:
     found: dict[str, list[tuple[Path, int]]] = {}
     for message_id in ids:
         for path, content in contents.items():
-            if (offset := content.find(uuid.UUID(message_id).bytes)) >= 0:
-                found.setdefault(message_id, []).append((path, offset))
+            offset = -1
+            while (offset := content.find(uuid.UUID(message_id).bytes, offset + 1)) >= 0:
+                if source.encode() in content[offset + BODY_BYTES : offset + 2 * BODY_BYTES]:
+                    found.setdefault(message_id, []).append((path, offset))
     return found
 
 
-def damage(node: Node, ids: Iterable[str]) -> None:
+def damage(node: Node, ids: Iterable[str], source: str = "") -> None:
     """Flips one bit of each message, which must be in a body file."""
     ids = set(ids)
-    found = places(node, ids)
+    found = places(node, ids, source)
     assert set(found) == ids, f"{len(ids) - len(found)} messages are in no body file"
     for copies in found.values():
         for path, offset in copies:
@@ -94,10 +97,12 @@ def in_files(nodes: list[Node], ids: Iterable[str]) -> list[str]:
     return common
 
 
-def damage_all_but_one_copy(nodes: list[Node], ids: Iterable[str], count: int) -> None:
+def damage_all_but_one_copy(
+    nodes: list[Node], ids: Iterable[str], count: int, source: str = ""
+) -> None:
     """Damages at least `count` messages on each node."""
     ids = list(ids)
-    held = [set(places(node, ids)) for node in nodes]
+    held = [set(places(node, ids, source)) for node in nodes]
     victims: list[list[str]] = [[] for _ in nodes]
     for message_id in random.sample(ids, len(ids)):
         holders = [index for index, it in enumerate(held) if message_id in it]
@@ -107,4 +112,4 @@ def damage_all_but_one_copy(nodes: list[Node], ids: Iterable[str], count: int) -
                 victims[index].append(message_id)
     assert min(map(len, victims)) >= count
     for node, chosen in zip(nodes, victims, strict=True):
-        damage(node, chosen)
+        damage(node, chosen, source)

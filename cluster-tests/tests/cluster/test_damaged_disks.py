@@ -8,9 +8,11 @@ from pathlib import Path
 import pytest
 
 from squorum_tests.faults.bad_sector import BadSector
+from squorum_tests.faults.damage import scrub
 from squorum_tests.nodes.replicas import wait_until_equal, wait_until_voters
 from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
+from squorum_tests.sqs.bulk import body_of
 from squorum_tests.sqs.queue import Queue
 
 pytestmark = pytest.mark.timeout(900)
@@ -137,12 +139,17 @@ def test_damage_that_shows_when_a_message_is_read_ends_in_a_new_member(cluster):
     queue, node = send(cluster), cluster.nodes[1]
     former = identity(node)
     node.expected_errors.append(PUT_AWAY)
-    node.expected_errors.append(re.compile("aborting because of a fatal error"))
+    node.expected_errors.append(re.compile("aborting because of a fatal error|store is corrupt"))
+    # Startup does not read the blocks in the middle of these, which are too small for body files.
+    more = [body_of(f"filler {number}", 300) for number in range(600)]
+    for at in range(0, len(more), 10):
+        queue.send_batch([{"Id": str(n), "MessageBody": more[at + n]} for n in range(10)])
+    scrub(node)
     assert node.stop() == 0
-    assert damage_rows(node, b"message ") > 0
+    assert damage_rows(node, more[300][-40:].encode()) > 0
     node.spawn()
     # Deleting them reads them, on every member.
-    assert set(queue.all_bodies()) == BODIES
+    assert set(queue.all_bodies()) == BODIES | set(more)
     wait_for(lambda: not node.is_running())
     node.spawn()
     assert_is_new(cluster, node, former)

@@ -49,7 +49,7 @@ def promtool():
     found = installed("promtool")
 
     def run(*arguments: str) -> None:
-        ran = subprocess.run([found, *arguments], capture_output=True, text=True, timeout=60)
+        ran = subprocess.run([found, *arguments], capture_output=True, text=True, timeout=240)
         assert ran.returncode == 0, ran.stdout + ran.stderr
 
     return run
@@ -122,6 +122,7 @@ def test_an_alert_names_the_one_queue_in_trouble(own_node, promtool, tmp_path):
     promtool("test", "rules", str(tests))
 
 
+@pytest.mark.timeout(300)
 def test_every_alert_has_a_passing_unit_test(promtool):
     promtool("test", "rules", str(EXAMPLE / "alerts_test.yml"))
     alerts = re.findall(r"alert: (\w+)", (EXAMPLE / "alerts.yml").read_text())

@@ -99,7 +99,7 @@ def test_a_damaged_file_is_repaired(start_cluster, kind, harm, state):
     overview = damage.scrub(entry, status=None)
     # A compaction may rewrite a deleted table from its open descriptor before the scrub gets there.
     if state == "running" and kind in SCRUBBED and (kind, harm) != ("table", "deleted"):
-        assert has_found_damage(overview) or "from memory" in node.log_tail(1000), overview
+        assert has_found_damage(overview), overview
     wait_until_repaired(cluster, node)
 
     node.kill()

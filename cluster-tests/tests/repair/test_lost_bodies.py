@@ -9,8 +9,11 @@ from squorum_tests.faults.fake_kms import FakeKms
 from squorum_tests.nodes.cluster import output_of
 from squorum_tests.nodes.released import RELEASES
 from squorum_tests.programs.background import wait_for
+from squorum_tests.programs.web_endpoint import Response, WebEndpoint
 from squorum_tests.sqs import bulk
 from squorum_tests.sqs.queue import queue_on
+from squorum_tests.sqs.topic import Topic, sns_at
+from squorum_tests.sqs.web_subscriber import WebSubscriber
 
 pytestmark = pytest.mark.timeout(600)
 
@@ -89,6 +92,7 @@ def test_ten_damaged_bodies_on_a_single_node(start_node, repository):
     assert damage.named(damage.scrub(target, status=1)) == lost
 
 
+@pytest.mark.long("the simulation covers this in the short form")
 def test_a_message_without_any_copy_is_dead_lettered_and_stays_named(start_cluster):
     cluster = start_cluster(3, expect_losses)
     entry = cluster.nodes[0]
@@ -115,6 +119,26 @@ def test_a_message_without_any_copy_is_dead_lettered_and_stays_named(start_clust
     assert set(consume(dead, len(sent) - 3)) == set(sent) - lost
     delete(cluster.nodes[2], dead, lost)
     cluster.wait_until_well()
+
+
+def test_a_lost_notification_of_an_http_subscription_can_be_deleted(make_node):
+    with WebEndpoint() as web:
+        expect_losses(node := make_node(arguments=("--shards", "1")))
+        node.environment["SQUORUM_PUSH_ALLOW"] = f"{web.url}/"
+        node.start()
+        damage.scrub(node)
+        topic = Topic(sns_at(node.endpoint), "news")
+        WebSubscriber(topic, route := web.route("/news")).confirm()
+        route.handler = lambda _: Response(503)
+        ids = [topic.publish(bulk.body_of("", 100_000))["MessageId"] for _ in range(5)]
+        damage.scrub(node)
+        damage.damage(node, ids[:1])
+        (lost,) = damage.scrub(node, status=1)["damaged_messages"]
+        backlog = lost["queue_arn"]
+        # The other notifications stay private.
+        assert json.loads(output_of(node, "queue", "peek", backlog, "-o", "json"))["messages"] == []
+        output_of(node, "message", "delete", backlog, lost["message_id"], "--include-in-flight")
+        damage.scrub(node)
 
 
 def is_key_scan_complete(node):

@@ -27,8 +27,9 @@ def test_a_node_survives_an_exceeded_quota(make_node, directory):
     assert node.is_ready()
     quota.make_room()
     if directory == "state":
-        node.wait_for_log("which has room again")
-    wait_for(lambda: node.is_ready() and node.status()["verdict"] == "well")
+        node.wait_for_log("which has free space again")
+    wait_for(node.is_ready)
     damage.scrub(node)
+    wait_for(lambda: node.status()["verdict"] == "well")
     delivered = bulk.drain(node.endpoint, queue)
     assert {it["MessageId"]: it["Body"] for it in delivered} == sent

@@ -54,9 +54,7 @@ def consume_bury_and_redrive(cluster, messages):
     assert_in_order(delivered)
 
     damage.scrub(entry)
-    # The files of the source queue would be taken for copies.
-    wait_for(lambda: not any(damage.places(node, [*in_order][::10]) for node in nodes))
-    damage.damage_all_but_one_copy(nodes, doomed, DAMAGED_PER_NODE)
+    damage.damage_all_but_one_copy(nodes, doomed, DAMAGED_PER_NODE, source.arn)
     target = queue_on(entry, "target")
     dead.sqs.start_message_move_task(SourceArn=dead.arn, DestinationArn=target.arn)
     wait_for(lambda: sum(target.counters()) == messages)

@@ -199,6 +199,8 @@ ROUTES = {
     ("POST", "/cluster"): True,
     ("GET", "/rebalance"): True,
     ("POST", "/rebalance"): True,
+    ("GET", "/scrub"): True,
+    ("POST", "/scrub"): True,
     ("GET", "/recovery"): True,
     ("POST", "/recovery"): True,
     ("GET", "/access"): False,

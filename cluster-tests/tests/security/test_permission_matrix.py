@@ -557,6 +557,8 @@ ADMIN = {
     ("POST", "/cluster"): "ChangeMembers",
     ("GET", "/rebalance"): "GetStatus",
     ("POST", "/rebalance"): "ChangeMembers",
+    ("GET", "/scrub"): "GetStatus",
+    ("POST", "/scrub"): "Scrub",
     ("GET", "/recovery"): "GetStatus",
     ("POST", "/recovery"): "ChangeMembers",
     ("POST", "/backup"): "Backup",

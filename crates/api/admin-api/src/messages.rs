@@ -25,18 +25,18 @@ pub struct MessagesPage {
     #[serde(flatten, with = "crate::renamed::scanned")]
     #[schemars(!flatten, with = "usize")]
     pub scanned: usize,
-    /// Messages that could not be decrypted. The node cannot tell whether these messages match the
+    /// Messages that are damaged or could not be decrypted. The node cannot tell whether these messages match the
     /// filters. Omitted if empty.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unreadable: Vec<UndecryptableMessage>,
 }
 
-/// A stored message that could not be decrypted.
+/// A stored message that is damaged or could not be decrypted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct UndecryptableMessage {
     /// The message ID. Null if the message is so corrupt that its ID cannot be read.
     pub message_id: Option<String>,
-    /// The reason that decryption failed.
+    /// The reason that the message cannot be read.
     pub reason: String,
     /// The position by which the message can be selected for an action. Null if the node runs an
     /// older version.

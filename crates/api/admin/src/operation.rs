@@ -186,7 +186,10 @@ impl Operation for RouteCall<'_> {
         let account = AccountId::parse(&loaded.target.account);
         loaded.account = account.clone().unwrap_or_default();
         loaded.region = self.region().unwrap_or_default();
-        let name = QueueName::parse(&loaded.target.name).ok();
+        let name = match rule {
+            Rule::Messages(_) => QueueName::parse_stored(&loaded.target.name).ok(),
+            _ => QueueName::parse(&loaded.target.name).ok(),
+        };
         // If the account, region or name is invalid, skip the lookup. The handler will report the
         // error after the caller has been authorized.
         let (Some(account), Some(region), Some(name)) = (account, self.region(), name) else {

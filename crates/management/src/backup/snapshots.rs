@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use squorum_backup::chunk::{self, Piece};
 use squorum_consensus::ApplyOn;
 use squorum_node::Gateway;
-use squorum_node::repair::Verdict;
+use squorum_node::repair::RepairOutcome;
 use squorum_proto::gateway::{ChunksRequest, ListChunksResponse, ListedChunk, ReadChunkResponse};
 use squorum_store::{StoreError, View};
 use squorum_types::GroupId;
@@ -149,13 +149,14 @@ impl HeldSnapshots {
             Ok((chunks, stubs, next))
         });
         let ((chunks, stubs, next), failure) = or_failure(listed.await);
-        let verdicts = gateway.repair(&stubs).await;
-        let is_needed = |it: &Verdict| matches!(it, Verdict::Lost | Verdict::Unanswered);
+        let outcomes = gateway.repair(&stubs).await;
+        let is_needed =
+            |it: &RepairOutcome| matches!(it, RepairOutcome::Lost | RepairOutcome::Unanswered);
         ListChunksResponse {
             chunks,
             next,
             failure,
-            is_outdated: !verdicts.is_ok_and(|it| it.iter().all(is_needed)),
+            is_outdated: !outcomes.is_ok_and(|it| it.iter().all(is_needed)),
         }
     }
 

@@ -1,4 +1,4 @@
-//! What this node knows about damage on its disk, and how far its scrubber has come.
+//! Tracks the known damage on this node's disk, and the progress of its scrubber.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
@@ -15,10 +15,11 @@ use squorum_types::{ShardId, Timestamp};
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
-use super::Verdict;
+use super::RepairOutcome;
 
 /// Maximum number of stubs that are tracked. A pass tries to repair the others too.
 const STUBS_MAX: usize = 10_000;
+const SAVED_STUBS_MAX: usize = 1_000;
 const PASS_INTERVAL_MS: u64 = 6 * 60 * 60 * 1000;
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// A lost message is checked regularly too, because it may be deleted or become readable again.
@@ -43,7 +44,7 @@ struct State {
     /// The counters and the progress. The fields that describe `stubs` are not kept up to date.
     report: ScrubReport,
     position: Bytes,
-    /// How often the node has learned that it may have stubs that are not in `stubs`.
+    /// Number of times that the node has learned that it may have stubs that are not in `stubs`.
     doubts: u64,
     /// The value that `doubts` had when the last complete pass started.
     settled_doubts: u64,
@@ -53,8 +54,18 @@ struct State {
 struct KnownStub {
     due_at: Instant,
     /// The result of the last attempt to repair it.
-    verdict: Option<Verdict>,
+    outcome: Option<RepairOutcome>,
     message: Option<DamagedMessage>,
+}
+
+impl KnownStub {
+    fn new() -> KnownStub {
+        KnownStub {
+            due_at: Instant::now(),
+            outcome: None,
+            message: None,
+        }
+    }
 }
 
 /// The reasons for a pass, as they were when it started.
@@ -66,7 +77,7 @@ pub(super) struct PassStart {
 }
 
 impl State {
-    /// Asks all members for a pass, unless one is under way already.
+    /// Asks all members for a pass, unless one is already pending.
     fn request_pass_unless_pending(&mut self) {
         let report = &mut self.report;
         report.requested_pass = report.requested_pass.max(report.completed_pass + 1);
@@ -80,11 +91,7 @@ impl State {
             }
             self.request_pass_unless_pending();
         }
-        Some(self.stubs.entry(key).or_insert(KnownStub {
-            due_at: Instant::now(),
-            verdict: None,
-            message: None,
-        }))
+        Some(self.stubs.entry(key).or_insert_with(KnownStub::new))
     }
 }
 
@@ -92,7 +99,12 @@ impl Damage {
     /// `lacks_bodies` tells whether the store has found a missing body file.
     pub(crate) fn open(store: &StateStore, lacks_bodies: bool) -> Result<Damage, StoreError> {
         let record: ScrubRecord = LocalRow::Scrub.read(store)?.unwrap_or_default();
+        let stubs = record
+            .stubs
+            .iter()
+            .map(|key| (key.clone(), KnownStub::new()));
         let state = State {
+            stubs: stubs.collect(),
             report: ScrubReport {
                 requested_pass: record.completed_pass,
                 completed_pass: record.completed_pass,
@@ -134,6 +146,7 @@ impl Damage {
             completed_pass: state.report.completed_pass,
             completed_at_ms: state.report.completed_at_ms,
             position: state.position.clone(),
+            stubs: state.stubs.keys().take(SAVED_STUBS_MAX).cloned().collect(),
             has_damage: !state.stubs.is_empty()
                 || state.doubts > state.settled_doubts
                 || !state.report.store_damage.is_empty(),
@@ -154,13 +167,18 @@ impl Damage {
     }
 
     /// Records the result of an attempt to repair a stub. `message` is `None` if its queue is gone.
-    pub(super) fn settle(&self, key: Bytes, verdict: Verdict, message: Option<DamagedMessage>) {
+    pub(super) fn settle(
+        &self,
+        key: Bytes,
+        outcome: RepairOutcome,
+        message: Option<DamagedMessage>,
+    ) {
         let mut state = self.state.lock();
-        if verdict == Verdict::Repaired {
+        if outcome == RepairOutcome::Repaired {
             state.report.repaired_messages += 1;
             state.request_pass_unless_pending();
         }
-        if matches!(verdict, Verdict::Repaired | Verdict::NoStub) {
+        if matches!(outcome, RepairOutcome::Repaired | RepairOutcome::NoStub) {
             state.stubs.remove(&key);
             if state.stubs.is_empty() && std::mem::take(&mut state.report.has_uncounted_messages) {
                 state.doubts += 1;
@@ -170,10 +188,10 @@ impl Damage {
         let Some(known) = state.track(key) else {
             return;
         };
-        let is_lost = verdict == Verdict::Lost;
+        let is_lost = outcome == RepairOutcome::Lost;
         if let Some(it) = message
             .as_ref()
-            .filter(|_| is_lost && known.verdict != Some(verdict))
+            .filter(|_| is_lost && known.outcome != Some(outcome))
         {
             tracing::error!(
                 queue = it.queue_arn,
@@ -187,8 +205,8 @@ impl Damage {
             RETRY_DELAY
         };
         known.due_at = Instant::now() + delay;
-        known.verdict = Some(verdict);
-        let message = message.filter(|_| verdict != Verdict::Superseded);
+        known.outcome = Some(outcome);
+        let message = message.filter(|_| outcome != RepairOutcome::Superseded);
         known.message = message.map(|message| DamagedMessage { is_lost, ..message });
         self.found.notify_one();
     }
@@ -253,6 +271,10 @@ impl Damage {
         report.percent = Some(percent);
     }
 
+    pub(super) fn count_repairs(&self, count: u64) {
+        self.state.lock().report.repaired_messages += count;
+    }
+
     /// Sets the key at which a pass starts after a restart, so that restarts starve no range.
     pub(super) fn set_position(&self, position: Bytes) {
         self.state.lock().position = position;
@@ -285,7 +307,8 @@ impl Damage {
         let state = self.state.lock();
         let stubs = state.stubs.values();
         let messages = stubs.clone().filter_map(|it| it.message.as_ref());
-        let unresolved = stubs.filter(|it| matches!(it.verdict, None | Some(Verdict::Unanswered)));
+        let unresolved =
+            stubs.filter(|it| matches!(it.outcome, None | Some(RepairOutcome::Unanswered)));
         ScrubReport {
             unresolved_messages: unresolved.count() as u32,
             damaged_message_count: messages.clone().count() as u32,

@@ -21,7 +21,7 @@ const FETCH_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The result of an attempt to repair a stub.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum RepairOutcome {
     /// The row has been deleted, moved or repaired in the meantime.
     NoStub,
     Repaired,
@@ -38,21 +38,24 @@ pub(super) struct Wanted {
     row: StubRow,
     /// An index at which the local replica had the row.
     applied_index: u64,
-    pub(super) verdict: Verdict,
+    pub(super) outcome: RepairOutcome,
 }
 
 impl Wanted {
     fn is_open(&self) -> bool {
-        !matches!(self.verdict, Verdict::Repaired | Verdict::NoStub)
+        !matches!(
+            self.outcome,
+            RepairOutcome::Repaired | RepairOutcome::NoStub
+        )
     }
 
     /// Takes account of a replica that has no damaged copy, but has not supplied the body either.
     /// `applied_index` is `None` if it did not respond.
     fn record_absence(&mut self, applied_index: Option<u64>) {
         if applied_index.is_some_and(|index| index >= self.applied_index) {
-            self.verdict = Verdict::Superseded;
-        } else if self.verdict == Verdict::Lost {
-            self.verdict = Verdict::Unanswered;
+            self.outcome = RepairOutcome::Superseded;
+        } else if self.outcome == RepairOutcome::Lost {
+            self.outcome = RepairOutcome::Unanswered;
         }
     }
 
@@ -68,13 +71,13 @@ impl Wanted {
 }
 
 impl Gateway {
-    /// Tries to repair the stubs at `keys`, and returns a verdict for each key, in order.
-    pub async fn repair(&self, keys: &[Bytes]) -> Result<Vec<Verdict>, StoreError> {
-        let mut verdicts = Vec::with_capacity(keys.len());
+    /// Tries to repair the stubs at `keys`, and returns an outcome for each key, in order.
+    pub async fn repair(&self, keys: &[Bytes]) -> Result<Vec<RepairOutcome>, StoreError> {
+        let mut outcomes = Vec::with_capacity(keys.len());
         let shards = keys.chunk_by(|one, other| shard_of_key(one) == shard_of_key(other));
         for keys in shards.flat_map(|keys| keys.chunks(STUBS_PER_REQUEST)) {
             let Some(shard) = shard_of_key(&keys[0]) else {
-                verdicts.extend(keys.iter().map(|_| Verdict::NoStub));
+                outcomes.extend(keys.iter().map(|_| RepairOutcome::NoStub));
                 continue;
             };
             let mut wanted = self.read_stubs(shard, keys).await?;
@@ -85,21 +88,21 @@ impl Gateway {
             let mut wanted = wanted.into_iter().peekable();
             for key in keys {
                 let stub = wanted.next_if(|it| it.row.key() == key);
-                let verdict = stub.as_ref().map_or(Verdict::NoStub, |it| it.verdict);
+                let outcome = stub.as_ref().map_or(RepairOutcome::NoStub, |it| it.outcome);
                 let open = stub.filter(Wanted::is_open);
                 let message = open.and_then(|it| self.name(it.row.describe(wall_ahead_ms)));
-                self.damage.settle(key.clone(), verdict, message);
-                verdicts.push(verdict);
+                self.damage.settle(key.clone(), outcome, message);
+                outcomes.push(outcome);
             }
         }
-        let count = verdicts
+        let count = outcomes
             .iter()
-            .filter(|it| **it == Verdict::Repaired)
+            .filter(|it| **it == RepairOutcome::Repaired)
             .count();
         if count > 0 {
             tracing::warn!(count, "repaired damaged messages from another replica");
         }
-        Ok(verdicts)
+        Ok(outcomes)
     }
 
     /// Makes the repairs durable. They are not in the log, so a restart would not repeat them.
@@ -142,7 +145,7 @@ impl Gateway {
             let wanted = rows.into_iter().map(|row| Wanted {
                 row,
                 applied_index: applied.map_or(0, |id| id.index),
-                verdict: Verdict::Lost,
+                outcome: RepairOutcome::Lost,
             });
             Ok(wanted.collect())
         };
@@ -176,12 +179,12 @@ impl Gateway {
                     stub.record_absence(Some(response.applied_index));
                 }
             }
-            for (stub, verdict) in filled
+            for (stub, outcome) in filled
                 .into_iter()
                 .zip(self.fill_stubs(shard, bodies).await?)
             {
-                stub.verdict = verdict;
-                has_stored_all &= verdict != Verdict::Unanswered;
+                stub.outcome = outcome;
+                has_stored_all &= outcome != RepairOutcome::Unanswered;
             }
         }
         Ok(has_stored_all)
@@ -207,12 +210,12 @@ impl Gateway {
         response.await.ok().filter(|it| !it.bodies.is_empty())
     }
 
-    /// Writes bodies into their stubs, and returns a verdict for each of them.
+    /// Writes bodies into their stubs, and returns an outcome for each of them.
     pub(super) async fn fill_stubs(
         &self,
         shard: ShardId,
         bodies: Vec<(StubRow, Bytes)>,
-    ) -> Result<Vec<Verdict>, StoreError> {
+    ) -> Result<Vec<RepairOutcome>, StoreError> {
         let (store, count) = (self.groups.store.clone(), bodies.len());
         let written = match self.groups.shards.replica(shard).filter(|_| count > 0) {
             Some(replica) => {
@@ -221,22 +224,25 @@ impl Gateway {
             }
             None => None,
         };
-        written.unwrap_or_else(|| Ok(vec![Verdict::Unanswered; count]))
+        written.unwrap_or_else(|| Ok(vec![RepairOutcome::Unanswered; count]))
     }
 }
 
-fn write(store: &StateStore, bodies: &[(StubRow, Bytes)]) -> Result<Vec<Verdict>, StoreError> {
-    let (mut batch, mut verdicts) = (WriteBatch::new(), Vec::new());
+fn write(
+    store: &StateStore,
+    bodies: &[(StubRow, Bytes)],
+) -> Result<Vec<RepairOutcome>, StoreError> {
+    let (mut batch, mut outcomes) = (WriteBatch::new(), Vec::new());
     for (stub, envelope) in bodies {
         // The message may have been deleted during the fetch, and a restore may have reused its key.
         let current = StubRow::read(store, stub.key())?;
-        verdicts.push(match current.and_then(|row| row.fill(envelope)) {
+        outcomes.push(match current.and_then(|row| row.fill(envelope)) {
             Some(row) => {
                 batch.put(stub.key(), row);
-                Verdict::Repaired
+                RepairOutcome::Repaired
             }
-            None => Verdict::NoStub,
+            None => RepairOutcome::NoStub,
         });
     }
-    store.commit(batch).map(|()| verdicts)
+    store.commit(batch).map(|()| outcomes)
 }

@@ -23,7 +23,7 @@ mod snapshots;
 mod source;
 
 pub use self::damage::Damage;
-pub use self::fetch::Verdict;
+pub use self::fetch::RepairOutcome;
 pub(crate) use self::repairer::Repairer;
 pub(crate) use self::scrubber::Scrubber;
 pub(crate) use self::snapshots::IncomingStubs;

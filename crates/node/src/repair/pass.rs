@@ -137,6 +137,7 @@ impl<'a> Pass<'a> {
                 self.gateway.damage.set_store_damage(Some(damage.clone()));
                 self.store_damage = Some(damage);
             }
+            self.gateway.damage.count_repairs(scrubbed.rewritten_bodies);
             stubs.sort();
             stubs.dedup();
             self.gateway.repair(&stubs).await?;

@@ -11,7 +11,7 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::fetch::STUBS_PER_REQUEST;
-use super::{Damage, Verdict};
+use super::{Damage, RepairOutcome};
 use crate::operations::{Gateway, WeakGateway};
 
 const ROUND_PAUSE: Duration = Duration::from_millis(200);
@@ -49,7 +49,7 @@ impl Repairer {
 
 impl Gateway {
     async fn repair_durably(&self, keys: &[Bytes]) -> Result<(), StoreError> {
-        if self.repair(keys).await?.contains(&Verdict::Repaired) {
+        if self.repair(keys).await?.contains(&RepairOutcome::Repaired) {
             self.flush_store().await?;
         }
         Ok(())

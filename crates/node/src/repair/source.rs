@@ -12,7 +12,7 @@ use squorum_store::{StateStore, Store, StoreError};
 use squorum_types::{Feature, GroupId, NodeId, ShardId};
 use tokio::time::Instant;
 
-use super::Verdict;
+use super::RepairOutcome;
 use super::fetch::STUBS_PER_REQUEST;
 use crate::operations::Gateway;
 use crate::proposals::Client;
@@ -67,7 +67,10 @@ impl Gateway {
         for keys in keys.chunks(STUBS_PER_REQUEST) {
             let mut wanted = self.read_stubs(shard, keys).await?;
             is_done &= self.fetch_from(source, shard, &mut wanted).await?;
-            if wanted.iter().any(|it| it.verdict == Verdict::Repaired) {
+            if wanted
+                .iter()
+                .any(|it| it.outcome == RepairOutcome::Repaired)
+            {
                 self.flush_store().await?;
             }
         }

@@ -28,7 +28,7 @@ use crate::disk_admission::DiskAdmission;
 use crate::error::{failed_read, unavailable};
 use crate::operations::WeakGateway;
 use crate::proposals::MetaHandle;
-use crate::repair::Verdict;
+use crate::repair::RepairOutcome;
 use crate::requests::{OperationError, unexpected};
 use crate::shards::WorkDriver;
 use crate::shards::{Replica, Shards};
@@ -160,9 +160,9 @@ impl OutboxRelay {
         let key = |number: &u64| outbox_key(&self.store, self.own.id, target, *number);
         let keys: Result<Vec<_>, _> = numbers.iter().map(key).collect();
         let gateway = self.gateway.get().ok_or(unavailable("node is starting"))?;
-        let verdicts = gateway.repair(&keys.map_err(failed_read)?).await;
-        let mut verdicts = numbers.into_iter().zip(verdicts.map_err(failed_read)?);
-        if let Some((first, _)) = verdicts.find(|(_, verdict)| *verdict != Verdict::Lost) {
+        let outcomes = gateway.repair(&keys.map_err(failed_read)?).await;
+        let mut outcomes = numbers.into_iter().zip(outcomes.map_err(failed_read)?);
+        if let Some((first, _)) = outcomes.find(|(_, outcome)| *outcome != RepairOutcome::Lost) {
             transfers.retain(|transfer| transfer.number < first);
         }
         match transfers.is_empty() {

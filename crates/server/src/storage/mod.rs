@@ -59,7 +59,10 @@ pub(crate) async fn open(
             recovery(Fault::classify(&error), attempts),
             others(configuration, dialer),
         ) {
-            (Recovery::Exit, _) | (Recovery::CheckPeers, None) => return Err(error),
+            (Recovery::Exit, _) => return Err(error),
+            (Recovery::CheckPeers, None) => {
+                anyhow::bail!("{error:#}; docs/operate/damaged-data.md lists the ways to recover")
+            }
             (Recovery::Retry, _) => Err("retrying because the error may be temporary".to_owned()),
             (Recovery::CheckPeers, Some(others)) => others
                 .check_available_without_node()

@@ -15,7 +15,7 @@ pub(crate) async fn restart_after_quota(store: RocksStore) {
         tokio::time::sleep(INTERVAL).await;
         let store = store.clone();
         if let Ok(true) = tokio::task::spawn_blocking(move || store.needs_reopening()).await {
-            restart("the state store had exceeded a disk quota, which has room again");
+            restart("the state store had exceeded a disk quota, which has free space again");
         }
     }
 }

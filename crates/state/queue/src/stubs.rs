@@ -93,7 +93,7 @@ enum Frame {
     Transfer(Box<OutboxRow>),
 }
 
-/// What a replica has of a body that another replica lacks.
+/// The result of looking for a body that another replica lacks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FoundBody {
     Intact(Bytes),

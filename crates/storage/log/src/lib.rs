@@ -12,7 +12,7 @@
 //!  Log (handle) ── append, save_vote, … ──► State: queue, in-memory tail, sparse index
 //!                                              │ batch
 //!  writer thread = Stepper ◄───────────────────┘
-//!     └─ Writer (deterministic apart from I/O): encode → write → sync → seal → free segments
+//!     └─ Writer (deterministic apart from I/O): encode → write → sync → marker → free segments
 //! ```
 //!
 //! # Guarantees

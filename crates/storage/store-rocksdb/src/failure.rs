@@ -26,7 +26,7 @@ pub(crate) fn failure(db: &DB) -> Option<StoreError> {
     }
 }
 
-/// Returns `true` if an exceeded disk quota has stopped the database, and the quota has room again.
+/// Returns `true` if an exceeded disk quota has stopped the database, and the quota has free space again.
 pub(crate) fn has_outlasted_quota(db: &DB) -> bool {
     if !matches!(background_error(db), Some(StoreError::NoSpace(message)) if is_quota(&message)) {
         return false;

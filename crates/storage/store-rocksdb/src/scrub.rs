@@ -150,8 +150,8 @@ fn scan(
     let status = rows.status();
     status.map_err(|error| open_error(database.path(), error))?;
     if !suspects.is_empty() {
-        let damage = database.bodies.scrub(database, &suspects, visit)?;
-        scrubbed.damage = damage.map(|error| error.to_string());
+        let found = database.bodies.scrub(database, &suspects, visit)?;
+        (scrubbed.damage, scrubbed.rewritten_bodies) = (found.damage, found.rewritten_bodies);
     }
     Ok(scrubbed)
 }

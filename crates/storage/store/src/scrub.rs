@@ -14,6 +14,8 @@ pub struct Scrubbed {
     pub next: Option<Bytes>,
     /// Describes damage that a [stub](crate::stub) cannot stand in for.
     pub damage: Option<String>,
+    /// Number of damaged bodies that the store still had in memory, and has written again.
+    pub rewritten_bodies: u64,
 }
 
 /// One pass over a store. It covers at least the rows that were flushed before it was created.

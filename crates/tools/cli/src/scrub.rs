@@ -43,7 +43,9 @@ enum ScrubCommand {
 
 pub(crate) fn run(arguments: &ScrubArguments) -> ExitCode {
     let result = arguments.run().map_err(|error| match error {
-        RequestError::Rejected { status: 404, .. } => RequestError::OlderNode,
+        RequestError::InvalidResponse(_, reason) if reason == "HTTP status 404" => {
+            RequestError::OlderNode
+        }
         error => arguments.admin.explain_older_node(error),
     });
     let has_failed = result.as_ref().is_ok_and(|(_, is_clean)| !is_clean);
@@ -59,6 +61,10 @@ impl ScrubArguments {
         let output = self.format.output;
         let show = |it: &ScrubOverview| output.choose(it, || render(it, describe));
         if let Some(ScrubCommand::Status) = self.command {
+            if self.wait {
+                let reason = "--wait starts a pass, so it cannot be combined with `status`";
+                return Err(RequestError::Other(reason.to_owned()));
+            }
             return Ok((show(&self.admin.get("/scrub", TIMEOUT)?)?, true));
         }
         let started: ScrubStarted = self.admin.post("/scrub", &ScrubStep::Start, TIMEOUT)?;
@@ -161,9 +167,14 @@ fn describe_messages(messages: &[DamagedMessage], is_partial: bool) -> String {
             if message.is_lost { "none" } else { "unknown" }.to_owned(),
         ]);
     }
+    let advice = match messages.iter().all(|it| it.is_lost) {
+        true => "Delete each of them with `squorum message delete QUEUE ID --include-in-flight`.",
+        false => {
+            "Do not delete a message whose other copies are unknown. Start any members that are down."
+        }
+    };
     format!(
-        "No intact copy has been found of {}{}:\n\n{}\nDelete a message that has no other copies \
-         with `squorum message delete QUEUE ID --include-in-flight`.",
+        "No intact copy has been found of {}{}:\n\n{}\n{advice}",
         if is_partial { "at least " } else { "" },
         count(messages.len(), "message"),
         table::text(&rows),

@@ -73,6 +73,9 @@ impl Reference {
         let reference = Reference::parse_pattern(kind, text)?;
         let name = reference.name.as_str();
         let stem = name.strip_suffix(QueueName::FIFO_SUFFIX).unwrap_or(name);
+        // `squorum scrub status` can list the internal queue of a subscription.
+        let internal = stem.strip_prefix(QueueName::INTERNAL_PREFIX);
+        let stem = internal.filter(|_| kind == Kind::Queue).unwrap_or(stem);
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
         if stem.is_empty() || name.len() > kind.name_bytes_max() || !stem.bytes().all(is_allowed) {
             return Err(ReferenceError::Name(kind, reference.name));

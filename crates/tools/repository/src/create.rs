@@ -55,7 +55,7 @@ pub fn create(
     let manifest = loop {
         match writer.copy(source, progress) {
             Ok((_, true)) | Err(RepositoryError::DamagedReplica(_)) if attempt < ATTEMPTS_MAX => {
-                progress.note("Starting again, because the cluster is repairing damaged data.");
+                progress.note("Starting again, because the backup has met damaged data.");
                 attempt += 1;
             }
             Ok((manifest, true)) => {

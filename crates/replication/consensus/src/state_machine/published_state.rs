@@ -11,7 +11,7 @@ pub(crate) struct PublishedState {
     /// The term of the last applied entry. Once this equals a leader's own term, the leader has
     /// applied every entry committed in earlier terms.
     term: watch::Sender<u64>,
-    /// Held by whoever writes the group's rows.
+    /// Held by the thread that writes the group's rows.
     pub(crate) writer: Mutex<()>,
 }
 

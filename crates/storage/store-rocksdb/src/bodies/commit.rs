@@ -37,6 +37,8 @@ impl MessageWrite<'_> {
 struct Pending {
     rows: rocksdb::WriteBatch,
     new: NewFiles,
+    /// Whether even a few bodies are written to a file.
+    allows_small_files: bool,
 }
 
 impl Pending {
@@ -55,7 +57,24 @@ impl Bodies {
     }
 
     pub(super) fn commit_locked(&self, db: &DB, batch: &WriteBatch) -> Result<(), StoreError> {
-        let mut pending = Pending::default();
+        self.commit_pending(db, batch, Pending::default())
+    }
+
+    /// Commits one of a series of small batches, whose bodies would otherwise all end up in tables.
+    pub(super) fn commit_to_files(&self, db: &DB, batch: &WriteBatch) -> Result<(), StoreError> {
+        let pending = Pending {
+            allows_small_files: true,
+            ..Pending::default()
+        };
+        self.commit_pending(db, batch, pending)
+    }
+
+    fn commit_pending(
+        &self,
+        db: &DB,
+        batch: &WriteBatch,
+        mut pending: Pending,
+    ) -> Result<(), StoreError> {
         let committed = self.try_commit(db, batch, &mut pending);
         // After any other error, the batch may have been applied, so the files must stay.
         if let Err(StoreError::NoSpace(_)) = committed {
@@ -115,7 +134,8 @@ impl Bodies {
         pending: &mut Pending,
     ) -> Result<(), StoreError> {
         let mut bytes_left: usize = messages.iter().map(|it| it.body().len()).sum();
-        let uses_files = bytes_left >= FILE_BYTES_MIN && self.is_enabled.load(Ordering::Relaxed);
+        let is_worthwhile = bytes_left >= FILE_BYTES_MIN || pending.allows_small_files;
+        let uses_files = is_worthwhile && self.is_enabled.load(Ordering::Relaxed);
         let (mut file, mut file_bytes) = (Vec::new(), 0);
         for message in messages {
             let bytes = message.body().len();
@@ -126,7 +146,7 @@ impl Bodies {
             file.push((message.key, message.body()));
             (file_bytes, bytes_left) = (file_bytes + bytes, bytes_left - bytes);
             if bytes_left == 0 || (file_bytes >= FILE_BYTES && bytes_left >= FILE_BYTES_MIN) {
-                let Pending { rows, new } = pending;
+                let Pending { rows, new, .. } = pending;
                 self.write_file(&file, new, |key, value| rows.put(key, value))?;
                 file.clear();
                 file_bytes = 0;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use rocksdb::DB;
-use squorum_store::{BODY_TABLE, Row, StoreError, WriteBatch};
+use squorum_store::{BODY_TABLE, Row, Scrubbed, StoreError, WriteBatch};
 
 use super::commit::{find_references, write};
 use super::files::Caching;
@@ -13,7 +13,7 @@ use super::{Bodies, BodyReader};
 use crate::error::store_error;
 use crate::options::scan_options;
 
-/// What a scrub does about one reference.
+/// The action that a scrub takes for one reference.
 enum Change {
     /// Replaces it with one that has an outline.
     Convert(Vec<u8>),
@@ -28,13 +28,12 @@ impl Bodies {
     }
 
     /// Verifies the current bodies at `keys`, which must be sorted, and calls `visit` with the stubs.
-    /// Returns the first damage that no stub can stand in for.
     pub(crate) fn scrub(
         &self,
         db: &DB,
         keys: &[Vec<u8>],
         visit: &mut dyn FnMut(Row<'_>),
-    ) -> Result<Option<StoreError>, StoreError> {
+    ) -> Result<Scrubbed, StoreError> {
         // A bad sector can take seconds to read, so commits must be able to continue meanwhile.
         let (_pin, references) = self.pin(|| find_references(db, keys));
         let (mut disk, mut changes) = (self.uncached_reader(), Vec::new());
@@ -63,7 +62,7 @@ impl Bodies {
         db: &DB,
         changes: Vec<(&[u8], Reference, Change)>,
         visit: &mut dyn FnMut(Row<'_>),
-    ) -> Result<Option<StoreError>, StoreError> {
+    ) -> Result<Scrubbed, StoreError> {
         // The lock keeps a concurrent commit from deleting a row that we are about to write again.
         let _writer = self.writer.lock();
         let (mut converted, mut rescued) = (rocksdb::WriteBatch::default(), WriteBatch::new());
@@ -91,9 +90,13 @@ impl Bodies {
                 count,
                 "a body file is damaged; rewriting its messages from memory"
             );
-            self.commit_locked(db, &rescued)?;
+            self.commit_to_files(db, &rescued)?;
         }
-        Ok(damage)
+        Ok(Scrubbed {
+            damage: damage.map(|error| error.to_string()),
+            rewritten_bodies: rescued.len() as u64,
+            ..Scrubbed::default()
+        })
     }
 
     /// Returns `true` if a file is missing or truncated. Fails if stubs cannot stand in for the

@@ -86,6 +86,22 @@ fn the_number_of_a_missing_file_is_not_reused() {
 }
 
 #[test]
+fn the_bodies_of_a_deleted_open_file_are_written_to_files_again() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = open(directory.path());
+    send(&store, 0..10);
+    let sent = rows(&store);
+    fs::remove_file(&files(directory.path())[0]).unwrap();
+    assert_eq!(scrub(&store), (vec![], None));
+    drop(store);
+    assert!(rows(&open(directory.path())) == sent);
+    let sizes = files(directory.path())
+        .into_iter()
+        .map(|it| it.metadata().unwrap().len());
+    assert_eq!(sizes.sum::<u64>() / BODY_BYTES, 10);
+}
+
+#[test]
 fn a_scrub_adds_outlines_to_old_references() {
     let directory = tempfile::tempdir().unwrap();
     let store = bodies::open(directory.path());

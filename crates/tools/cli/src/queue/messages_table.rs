@@ -13,7 +13,15 @@ const UNREADABLE_LINES_MAX: usize = 10;
 pub(super) fn text(page: &MessagesPage, now: Timestamp) -> String {
     let mut text = String::new();
     if page.messages.is_empty() {
-        text.push_str(&format!("No messages found ({} scanned).\n", page.scanned));
+        let kind = if page.unreadable.is_empty() {
+            ""
+        } else {
+            "readable "
+        };
+        text.push_str(&format!(
+            "No {kind}messages found ({} scanned).\n",
+            page.scanned
+        ));
     } else {
         let mut table =
             table::plain(&["MESSAGE ID", "SENT", "RECEIVES", "GROUP", "VISIBLE", "BODY"]);
@@ -24,13 +32,10 @@ pub(super) fn text(page: &MessagesPage, now: Timestamp) -> String {
     }
     for message in page.unreadable.iter().take(UNREADABLE_LINES_MAX) {
         let id = message.message_id.as_deref().unwrap_or("(unknown ID)");
-        text.push_str(&format!(
-            "Cannot decrypt message {id}: {}\n",
-            message.reason
-        ));
+        text.push_str(&format!("Cannot read message {id}: {}\n", message.reason));
     }
     if let more @ 1.. = page.unreadable.len().saturating_sub(UNREADABLE_LINES_MAX) {
-        text.push_str(&format!("{more} more messages could not be decrypted.\n"));
+        text.push_str(&format!("{more} more messages could not be read.\n"));
     }
     if let Some(token) = &page.next_token {
         text.push_str(&format!("To show the next page, add --token {token}\n"));

@@ -57,9 +57,10 @@ impl Report for RestoreReport {
     fn text(&self) -> String {
         let Summary { id, taken_at, .. } = &self.backup;
         let text = format!(
-            "Restored backup {id} in {:.1} s.\nIt was taken at {taken_at} and contains {}.\n",
+            "Restored backup {id} in {:.1} s.\nIt was taken at {taken_at} and contains {}.\n{}",
             self.duration_ms as f64 / 1000.0,
-            self.backup.contents()
+            self.backup.contents(),
+            self.backup.damage_warning()
         );
         if self.access_keys.is_empty() {
             return text + "The backup has no access keys, so authentication is disabled.";

@@ -166,6 +166,10 @@ impl SalvageReport {
     fn losses(&self) -> Vec<String> {
         let (survivors, members) = (self.survivors, self.members);
         let mut lines = vec![match self.may_lack_writes {
+            true if survivors >= members => format!(
+                "The data comes from all members, whose last write was at {}.",
+                self.backup.taken_at
+            ),
             true => format!(
                 "The data comes from {survivors} of {members} members, whose last write was at {}. \
                  Writes that only the other members had are missing. Messages that were sent around \

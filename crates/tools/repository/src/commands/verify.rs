@@ -67,8 +67,9 @@ impl Report for VerifyReport {
             .iter()
             .map(|Verified { id, backup, error }| match backup {
                 Some(backup) => format!(
-                    "Backup {id} is intact and contains {}.\n",
-                    backup.contents()
+                    "Backup {id} is intact and contains {}.\n{}",
+                    backup.contents(),
+                    backup.damage_warning()
                 ),
                 None => format!(
                     "Backup {id} cannot be restored: {}.\n",

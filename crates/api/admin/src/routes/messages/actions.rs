@@ -18,7 +18,7 @@ use super::audit::results_response;
 use super::destinations::Destinations;
 use super::outcomes::Explained;
 use super::position::Position;
-use super::{RequestError, invalid, queue_of};
+use super::{RequestError, invalid, queue_of, queue_or_backlog_of};
 use crate::routes::Target;
 use crate::routes::request::JsonBody;
 
@@ -54,7 +54,10 @@ pub(in crate::routes) async fn act(
     let results = async {
         query?;
         let positions = check_body(&body, action)?;
-        let queue = target.try_map(|target| queue_of(&target).cloned())?;
+        let queue = target.try_map(|target| match action {
+            MessageAction::Delete => queue_or_backlog_of(&target).cloned(),
+            _ => queue_of(&target).cloned(),
+        })?;
         check_feature_level(node)?;
         let addresses = positions.into_iter().map(|it| it.address_in(&queue));
         let addresses: Vec<_> = addresses.collect();

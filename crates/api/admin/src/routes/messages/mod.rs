@@ -38,8 +38,12 @@ pub(super) async fn messages(
 ) -> Response {
     let page = async {
         let request = PeekRequest::parse(parameters).map_err(RequestError::Invalid)?;
-        let (queue, running) = (queue_of(&target)?, running(&state)?);
-        page::read(&running.node.inspector, queue, &request).await
+        let (queue, running) = (queue_or_backlog_of(&target)?, running(&state)?);
+        let mut page = page::read(&running.node.inspector, queue, &request).await?;
+        if queue.name.is_internal() {
+            page.messages.clear();
+        }
+        Ok::<_, RequestError>(page)
     };
     page.await.map_or_else(RequestError::into_response, |page| {
         audit::messages_response(&page)
@@ -68,8 +72,14 @@ fn running(state: &AdminState) -> Result<Running, RequestError> {
 
 /// Returns the queue that the path names.
 fn queue_of(target: &Target) -> Result<&Arc<QueueInfo>, RequestError> {
-    AccountId::parse(&target.account).ok_or(invalid("the account ID must be 12 digits"))?;
     QueueName::parse(&target.name).map_err(|_| invalid("invalid queue name"))?;
+    queue_or_backlog_of(target)
+}
+
+/// Also accepts the internal queue of a subscription, whose damaged messages must be deletable.
+fn queue_or_backlog_of(target: &Target) -> Result<&Arc<QueueInfo>, RequestError> {
+    AccountId::parse(&target.account).ok_or(invalid("the account ID must be 12 digits"))?;
+    QueueName::parse_stored(&target.name).map_err(|_| invalid("invalid queue name"))?;
     Ok(target
         .queue
         .as_ref()
