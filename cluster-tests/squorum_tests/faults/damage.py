@@ -21,9 +21,9 @@ NO_COPY = re.compile("every copy of a message is damaged")
 def send(queue: Queue, count: int) -> dict[str, str]:
     """Returns the bodies by message ID, in the order in which they were sent. In a FIFO queue,
     message N is in group N modulo `GROUPS`."""
-    bodies = {}
+    bodies: dict[str, str] = {}
     for start in range(0, count, 10):
-        entries = []
+        entries: list[dict[str, str]] = []
         for number in range(start, min(start + 10, count)):
             entry = {"Id": str(len(entries)), "MessageBody": body_of(str(number), BODY_BYTES)}
             if queue.name.endswith(".fifo"):

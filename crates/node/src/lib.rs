@@ -28,6 +28,7 @@
 
 mod ballast;
 mod cluster_keys;
+pub mod damage;
 pub mod disk_admission;
 pub mod disk_budget;
 mod elections;
@@ -42,7 +43,7 @@ mod options;
 pub mod proposals;
 mod quotas;
 pub mod records;
-pub mod repair;
+mod repair;
 pub mod replicas;
 pub mod requests;
 mod restore_fence;

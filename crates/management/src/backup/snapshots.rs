@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use squorum_backup::chunk::{self, Piece};
 use squorum_consensus::ApplyOn;
 use squorum_node::Gateway;
-use squorum_node::repair::RepairOutcome;
+use squorum_node::damage::RepairOutcome;
 use squorum_proto::gateway::{ChunksRequest, ListChunksResponse, ListedChunk, ReadChunkResponse};
 use squorum_store::{StoreError, View};
 use squorum_types::GroupId;

@@ -22,13 +22,13 @@ use super::limits::Limits;
 use super::push::PushState;
 use super::receive::{ReadinessTrust, Turns};
 use crate::cluster_keys::ClusterKeys;
+use crate::damage::Damage;
 use crate::disk_admission::DiskAdmission;
 use crate::encryption::Encryptor;
 use crate::metrics::NodeMetrics;
 use crate::proposals::{LeaderClient, MetaHandle};
 use crate::quotas::{AccountQuotas, QuotaObservation};
 use crate::records::RecordStore;
-use crate::repair::Damage;
 use crate::shards::{Shards, WorkDriver};
 use crate::traffic::Traffic;
 

@@ -12,26 +12,13 @@ use squorum_store::{StateStore, Store, StoreError, WriteBatch};
 use squorum_types::{GroupId, NodeId, QueueId, ShardId};
 use tokio::time::Instant;
 
+use crate::damage::RepairOutcome;
 use crate::operations::Gateway;
 use crate::proposals::Client;
 
 /// Maximum number of stubs in one request.
 pub(super) const STUBS_PER_REQUEST: usize = 256;
 const FETCH_TIMEOUT: Duration = Duration::from_secs(3);
-
-/// The result of an attempt to repair a stub.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RepairOutcome {
-    /// The row has been deleted, moved or repaired in the meantime.
-    NoStub,
-    Repaired,
-    /// A replica that is further ahead no longer has the row, so this one will remove it too.
-    Superseded,
-    /// A replica that may have the body did not respond, or has not applied the message yet.
-    Unanswered,
-    /// Every replica has a damaged copy.
-    Lost,
-}
 
 /// A stub, and the result so far of asking the other replicas for its body.
 pub(super) struct Wanted {

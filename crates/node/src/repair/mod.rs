@@ -13,7 +13,6 @@
 //!    of the same body.
 //! 3. Nothing discards a copy of a body while another replica is known to need it.
 
-mod damage;
 mod fetch;
 mod pass;
 mod rebuild;
@@ -22,8 +21,6 @@ mod scrubber;
 mod snapshots;
 mod source;
 
-pub use self::damage::Damage;
-pub use self::fetch::RepairOutcome;
 pub(crate) use self::repairer::Repairer;
 pub(crate) use self::scrubber::Scrubber;
 pub(crate) use self::snapshots::IncomingStubs;

@@ -11,7 +11,7 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::fetch::STUBS_PER_REQUEST;
-use super::{Damage, RepairOutcome};
+use crate::damage::{Damage, RepairOutcome};
 use crate::operations::{Gateway, WeakGateway};
 
 const ROUND_PAUSE: Duration = Duration::from_millis(200);

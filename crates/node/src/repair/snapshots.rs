@@ -12,7 +12,7 @@ use squorum_queue::StubRow;
 use squorum_store::{StateStore, StoreError};
 use tokio::time::timeout;
 
-use super::Damage;
+use crate::damage::Damage;
 use crate::operations::WeakGateway;
 use crate::replicas::StorageFormats;
 
@@ -31,6 +31,16 @@ pub(crate) struct IncomingStubs {
 }
 
 impl IncomingStubs {
+    pub(crate) fn for_another_shard(&self) -> IncomingStubs {
+        IncomingStubs {
+            store: self.store.clone(),
+            damage: Arc::clone(&self.damage),
+            formats: self.formats.clone(),
+            gateway: self.gateway.clone(),
+            keys: Mutex::default(),
+        }
+    }
+
     /// Runs while the leader still waits, so that no other replica is removed in the meantime.
     async fn repair(&self) -> Result<(), StoreError> {
         let keys = std::mem::take(&mut *self.keys.lock());

@@ -12,8 +12,8 @@ use squorum_store::{StateStore, Store, StoreError};
 use squorum_types::{Feature, GroupId, NodeId, ShardId};
 use tokio::time::Instant;
 
-use super::RepairOutcome;
 use super::fetch::STUBS_PER_REQUEST;
+use crate::damage::RepairOutcome;
 use crate::operations::Gateway;
 use crate::proposals::Client;
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use squorum_cluster::{ClusterClock, ClusterView, MembershipSender};
 use squorum_consensus::{
     ApplyOn, DeleteError, FatalHook, Group, GroupOptions, RaftTransport, ReplicatedState,
-    StartError, Timings, delete_replica,
+    SnapshotRepair, StartError, Timings, delete_replica,
 };
 use squorum_log::Log;
 use squorum_queue::Limits;
@@ -15,10 +15,9 @@ use squorum_types::{Entropy, GroupId, NodeId};
 use tokio::sync::watch;
 
 use super::StorageFormats;
+use crate::damage::Damage;
 use crate::metrics::NodeMetrics;
-use crate::operations::WeakGateway;
 use crate::quotas::AccountQuotas;
-use crate::repair::{Damage, IncomingStubs};
 use crate::restore_fence::RestoreFence;
 
 #[derive(Clone)]
@@ -44,7 +43,8 @@ pub(crate) struct GroupParts {
     pub(crate) quotas: Arc<AccountQuotas>,
     pub(crate) damage: Arc<Damage>,
     pub(crate) formats: StorageFormats,
-    pub(crate) gateway: WeakGateway,
+    /// Creates the hook that completes the incoming snapshots of one shard.
+    pub(crate) snapshot_repair: Arc<dyn Fn() -> Arc<dyn SnapshotRepair> + Send + Sync>,
 }
 
 impl GroupParts {
@@ -53,15 +53,8 @@ impl GroupParts {
         group: GroupId,
         state: R,
     ) -> Result<Group<R::Outcome>, StartError> {
-        let repair = group.shard().map(|_| IncomingStubs {
-            store: self.store.clone(),
-            damage: Arc::clone(&self.damage),
-            formats: self.formats.clone(),
-            gateway: self.gateway.clone(),
-            keys: Default::default(),
-        });
         let options = GroupOptions {
-            repair: repair.map(|it| Arc::new(it) as _),
+            repair: group.shard().map(|_| (self.snapshot_repair)()),
             timings: self.timings,
             apply_on: self.apply_on,
             log_bytes_kept: self.log_bytes_kept,

@@ -21,9 +21,9 @@ use super::digests::Digests;
 use super::incidents::Incidents;
 use super::load::LoadMeter;
 use super::readiness::ReadinessIndex;
+use crate::damage::Damage;
 use crate::metrics::NodeMetrics;
 use crate::quotas::Meter;
-use crate::repair::Damage;
 
 /// The outcomes of the commands in an entry, in the same order as the commands.
 pub(crate) type Outcomes = Vec<CommandOutcome>;

@@ -29,13 +29,14 @@ use self::gateway::new_gateway;
 use self::groups::{Groups, bootstrap_meta, is_bootstrap_node, record_started, start_groups};
 use self::initial_records::InitialRecords;
 use self::workers::Workers;
+use crate::damage::Damage;
 use crate::error::NodeError;
 use crate::node::{Node, NodeParts};
 use crate::operations::{Management, StartingMeta, WeakGateway};
 use crate::options::NodeOptions;
 use crate::proposals::LeaderClient;
 use crate::quotas::AccountQuotas;
-use crate::repair::Damage;
+use crate::repair::IncomingStubs;
 use crate::replicas::{GroupParts, StorageFormats};
 use crate::restore_fence::RestoreFence;
 use crate::workers::bootstrap_shard_levels;
@@ -126,6 +127,14 @@ impl Starting {
     fn group_parts(&self, joined: &Joined) -> GroupParts {
         let options = &self.options;
         let on_fatal = Arc::clone(&self.on_fatal);
+        let formats = StorageFormats::new(self.store.clone(), self.log.clone());
+        let incoming = IncomingStubs {
+            store: self.store.clone(),
+            damage: Arc::clone(&self.damage),
+            formats: formats.clone(),
+            gateway: self.started.clone(),
+            keys: Default::default(),
+        };
         GroupParts {
             node: options.node,
             store: self.store.clone(),
@@ -146,8 +155,8 @@ impl Starting {
             metrics: Arc::default(),
             quotas: Arc::new(AccountQuotas::new(options.quotas.clone())),
             damage: Arc::clone(&self.damage),
-            formats: StorageFormats::new(self.store.clone(), self.log.clone()),
-            gateway: self.started.clone(),
+            formats,
+            snapshot_repair: Arc::new(move || Arc::new(incoming.for_another_shard())),
         }
     }
 

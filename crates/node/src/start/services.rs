@@ -14,11 +14,11 @@ use tokio::task::JoinSet;
 
 use super::Starting;
 use super::reports::Reports;
+use crate::damage::Damage;
 use crate::error::NodeError;
 use crate::node::NodeParts;
 use crate::operations::{LeaderService, Management, StartingMeta, WeakGateway};
 use crate::options::NodeOptions;
-use crate::repair::Damage;
 use crate::workers::DiskManager;
 
 impl Starting {

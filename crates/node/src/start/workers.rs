@@ -135,6 +135,7 @@ impl Workers<'_> {
         tasks.spawn(mover.run(shutdown.clone()));
         let replicas = ReplicaManager {
             parts: self.parts.clone(),
+            gateway: self.started.clone(),
             meta: meta.clone(),
             shards: shards.clone(),
             work: self.gateway.groups.work.clone(),

@@ -9,7 +9,7 @@ use squorum_consensus::{RaftGroup, TransferError};
 use squorum_meta::plan::Transfer;
 use tokio::sync::watch;
 
-use crate::repair::Damage;
+use crate::damage::Damage;
 use crate::shards::Shards;
 
 /// The Raft groups of this node.

@@ -24,11 +24,11 @@ use squorum_types::service::ServiceError;
 use squorum_types::{GroupId, QueueId, ShardId};
 use tokio::time::timeout;
 
+use crate::damage::RepairOutcome;
 use crate::disk_admission::DiskAdmission;
 use crate::error::{failed_read, unavailable};
 use crate::operations::WeakGateway;
 use crate::proposals::MetaHandle;
-use crate::repair::RepairOutcome;
 use crate::requests::{OperationError, unexpected};
 use crate::shards::WorkDriver;
 use crate::shards::{Replica, Shards};

@@ -15,6 +15,7 @@ use super::shard_restart::{pending_restart, restart_alone};
 use super::ticker::Ticker;
 use crate::disk_admission::DiskAdmission;
 use crate::error::NodeError;
+use crate::operations::WeakGateway;
 use crate::proposals::MetaHandle;
 use crate::replicas::GroupParts;
 use crate::shards::WorkDriver;
@@ -25,6 +26,7 @@ const INTERVAL: Duration = Duration::from_millis(250);
 
 pub(crate) struct ReplicaManager {
     pub(crate) parts: GroupParts,
+    pub(crate) gateway: WeakGateway,
     pub(crate) meta: MetaHandle,
     pub(crate) shards: Shards,
     pub(crate) work: WorkDriver,
@@ -139,7 +141,7 @@ impl ReplicaManager {
         deletion: Deletion,
         shutdown: &mut watch::Receiver<bool>,
     ) -> bool {
-        let Some(gateway) = self.parts.gateway.get() else {
+        let Some(gateway) = self.gateway.get() else {
             return true;
         };
         let is_done = tokio::select! {
@@ -244,7 +246,7 @@ impl ReplicaManager {
             work: self.work.clone(),
             disks: Arc::clone(&self.disks),
             traffic: Arc::clone(&self.traffic),
-            gateway: self.parts.gateway.clone(),
+            gateway: self.gateway.clone(),
         };
         replica.spawn(relay.run());
     }

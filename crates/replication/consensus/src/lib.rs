@@ -42,6 +42,7 @@ mod restart;
 mod rows;
 mod sleep_watch;
 mod snapshot;
+mod snapshot_repair;
 mod state_machine;
 mod stored;
 #[cfg(feature = "testing")]
@@ -64,7 +65,8 @@ pub use self::options::{ApplyOn, GroupOptions, Timings};
 pub use self::restart::ForcedRestart;
 pub use self::rows::{FIRST_STATE_BYTE, group_key_range};
 pub use self::sleep_watch::SleepWatch;
-pub use self::snapshot::{SnapshotError, SnapshotRepair};
+pub use self::snapshot::SnapshotError;
+pub use self::snapshot_repair::SnapshotRepair;
 pub use self::state_machine::ReplicatedState;
 pub use self::stored::{applied_in, proposal_of};
 pub use self::transport::{LeaderGate, RaftService, RaftTransport, SnapshotCounts};

@@ -8,7 +8,7 @@ use tokio::runtime::{Handle, RuntimeFlavor};
 
 use crate::error::StartError;
 use crate::sleep_watch::SleepWatch;
-use crate::snapshot::SnapshotRepair;
+use crate::snapshot_repair::SnapshotRepair;
 
 /// Configuration of a Raft group on one node. All members of a group must use the same timings.
 #[derive(Debug, Clone)]

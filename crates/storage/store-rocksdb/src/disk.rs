@@ -1,12 +1,10 @@
 //! Disk space accounting and reclamation.
 
-use std::fs::File;
 use std::ops::Range;
 use std::path::Path;
 
 use bytes::Bytes;
 use rocksdb::{CompactOptions, DB};
-use rustix::fs::{Advice, fadvise};
 use squorum_store::{DiskNeeds, StoreError};
 
 use crate::Options;
@@ -88,13 +86,4 @@ pub(crate) fn allow_compactions(db: &DB, allowed: bool) -> Result<(), StoreError
     let disabled = if allowed { "false" } else { "true" };
     db.set_options(&[("disable_auto_compactions", disabled)])
         .map_err(store_error)
-}
-
-/// Drops a part of a file from the page cache, so that the next read comes from the disk.
-pub(crate) fn evict(file: &File, range: Range<u64>) {
-    const PAGE_BYTES: u64 = 4096;
-    let start = range.start / PAGE_BYTES * PAGE_BYTES;
-    let bytes = range.end.next_multiple_of(PAGE_BYTES) - start;
-    // This is only advice, so a failure needs no handling.
-    let _ = fadvise(file, start, bytes.try_into().ok(), Advice::DontNeed);
 }

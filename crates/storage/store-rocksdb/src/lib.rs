@@ -45,6 +45,7 @@ mod disk;
 mod error;
 mod failure;
 mod options;
+mod page_cache;
 mod reclaim;
 mod replace;
 mod scrub;

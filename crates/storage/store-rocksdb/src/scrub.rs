@@ -18,9 +18,9 @@ use squorum_store::{Row, Scrubbed, Scrubber, StoreError};
 use crate::Options;
 use crate::bodies::Reference;
 use crate::database::Database;
-use crate::disk::evict;
 use crate::error::{open_error, store_error};
 use crate::options::scan_options;
+use crate::page_cache::evict;
 
 /// The instance keeps the disk space of the files that it has open, so it is replaced regularly.
 const INSTANCE_LIFETIME: Duration = Duration::from_secs(60);

@@ -15,7 +15,6 @@ mod encoder;
 mod error;
 mod incoming;
 mod on_disk;
-mod repair;
 mod store;
 
 #[cfg(test)]
@@ -25,7 +24,6 @@ pub(crate) use self::builder::SnapshotBuilder;
 pub(crate) use self::data::{Chunks, SnapshotData};
 pub use self::error::SnapshotError;
 pub(crate) use self::incoming::IncomingSnapshot;
-pub use self::repair::SnapshotRepair;
 pub(crate) use self::store::{GroupStore, SnapshotStore};
 
 use bytes::Bytes;

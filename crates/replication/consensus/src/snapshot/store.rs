@@ -7,9 +7,10 @@ use squorum_types::GroupId;
 use super::data::Content;
 use super::decoder::Rows;
 use super::encoder::Encoder;
-use super::{ChunkSource, SnapshotData, SnapshotError, SnapshotHeader, SnapshotRepair};
+use super::{ChunkSource, SnapshotData, SnapshotError, SnapshotHeader};
 use crate::codec;
 use crate::rows::{applied_key, group_key_range, installed_key};
+use crate::snapshot_repair::SnapshotRepair;
 
 /// The state store operations needed for a group's snapshots. The trait erases the concrete store
 /// type.

@@ -19,7 +19,8 @@ use super::ticker;
 use crate::election_fence::ElectionFence;
 use crate::options::ApplyOn;
 use crate::raft_types::TypeConfig;
-use crate::snapshot::{SnapshotRepair, SnapshotStore};
+use crate::snapshot::SnapshotStore;
+use crate::snapshot_repair::SnapshotRepair;
 use crate::state_machine::StateMachine;
 
 /// The groups running on this node, used to dispatch incoming RPCs.

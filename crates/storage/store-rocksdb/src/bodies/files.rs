@@ -14,8 +14,8 @@ use squorum_store::StoreError;
 
 use super::format::{FileId, decode_keys};
 use super::ledger::Usage;
-use crate::disk::evict;
 use crate::error::file_error;
+use crate::page_cache::evict;
 
 /// The subdirectory of the store that contains the body files.
 pub(crate) const DIRECTORY: &str = "bodies";

@@ -15,8 +15,6 @@ use squorum_types::{ShardId, Timestamp};
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
-use super::RepairOutcome;
-
 /// Maximum number of stubs that are tracked. A pass tries to repair the others too.
 const STUBS_MAX: usize = 10_000;
 const SAVED_STUBS_MAX: usize = 1_000;
@@ -24,6 +22,20 @@ const PASS_INTERVAL_MS: u64 = 6 * 60 * 60 * 1000;
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// A lost message is checked regularly too, because it may be deleted or become readable again.
 const RETRY_DELAY_IF_LOST: Duration = Duration::from_secs(3);
+
+/// The result of an attempt to repair a stub.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RepairOutcome {
+    /// The row has been deleted, moved or repaired in the meantime.
+    NoStub,
+    Repaired,
+    /// A replica that is further ahead no longer has the row, so this one will remove it too.
+    Superseded,
+    /// A replica that may have the body did not respond, or has not applied the message yet.
+    Unanswered,
+    /// Every replica has a damaged copy.
+    Lost,
+}
 
 #[derive(Debug)]
 pub struct Damage {
@@ -33,7 +45,7 @@ pub struct Damage {
     /// Whether a receive through this node has ever met a stub, on any replica.
     pub(crate) has_received_stub: AtomicBool,
     /// Wakes the repairer.
-    pub(super) found: Notify,
+    pub(crate) found: Notify,
     /// The damage because of which the node should rebuild itself, once that is safe.
     pub(crate) rebuild: watch::Sender<Option<String>>,
 }
@@ -70,8 +82,8 @@ impl KnownStub {
 
 /// The reasons for a pass, as they were when it started.
 #[derive(Clone, Debug)]
-pub(super) struct PassStart {
-    pub(super) position: Bytes,
+pub(crate) struct PassStart {
+    pub(crate) position: Bytes,
     request: u64,
     doubts: u64,
 }
@@ -125,7 +137,7 @@ impl Damage {
     }
 
     /// Writes the progress if it has changed. It becomes durable at the next flush.
-    pub(super) fn save(&self, store: &StateStore) -> Result<(), StoreError> {
+    pub(crate) fn save(&self, store: &StateStore) -> Result<(), StoreError> {
         let mut saved = self.saved.lock();
         let record = self.record();
         if *saved != record {
@@ -135,7 +147,7 @@ impl Damage {
         Ok(())
     }
 
-    pub(super) fn is_saved(&self) -> bool {
+    pub(crate) fn is_saved(&self) -> bool {
         let saved = self.saved.try_lock();
         saved.is_some_and(|saved| *saved == self.record())
     }
@@ -160,14 +172,14 @@ impl Damage {
     }
 
     /// Records that the node has stubs whose keys only a pass can find.
-    pub(super) fn add_unknown_stubs(&self) {
+    pub(crate) fn add_unknown_stubs(&self) {
         let mut state = self.state.lock();
         state.doubts += 1;
         state.request_pass_unless_pending();
     }
 
     /// Records the result of an attempt to repair a stub. `message` is `None` if its queue is gone.
-    pub(super) fn settle(
+    pub(crate) fn settle(
         &self,
         key: Bytes,
         outcome: RepairOutcome,
@@ -212,7 +224,7 @@ impl Damage {
     }
 
     /// Returns the keys of the stubs whose next attempt is due, or `None` if there are no stubs.
-    pub(super) fn due_stubs(&self, count_max: usize) -> Option<Vec<Bytes>> {
+    pub(crate) fn due_stubs(&self, count_max: usize) -> Option<Vec<Bytes>> {
         let (state, now) = (self.state.lock(), Instant::now());
         let mut due = Vec::from_iter(state.stubs.iter().filter(|(_, it)| it.due_at <= now));
         due.sort_by_key(|(_, it)| it.due_at);
@@ -226,7 +238,7 @@ impl Damage {
     }
 
     /// Returns the keys of a shard's stubs, and whether the node may have others.
-    pub(super) fn stubs_of(&self, shard: ShardId) -> (Vec<Bytes>, bool) {
+    pub(crate) fn stubs_of(&self, shard: ShardId) -> (Vec<Bytes>, bool) {
         let state = self.state.lock();
         let keys = state.stubs.range(shard_range(shard)).map(|it| it.0.clone());
         let has_doubts = state.doubts > state.settled_doubts;
@@ -250,7 +262,7 @@ impl Damage {
     }
 
     /// Starts a pass if one is due.
-    pub(super) fn begin_pass(&self, now: Timestamp) -> Option<PassStart> {
+    pub(crate) fn begin_pass(&self, now: Timestamp) -> Option<PassStart> {
         let mut state = self.state.lock();
         let report = &state.report;
         let is_due = report.requested_pass > report.completed_pass
@@ -265,26 +277,26 @@ impl Damage {
         })
     }
 
-    pub(super) fn advance_pass(&self, bytes: u64, percent: u32) {
+    pub(crate) fn advance_pass(&self, bytes: u64, percent: u32) {
         let report = &mut self.state.lock().report;
         report.scrubbed_bytes += bytes;
         report.percent = Some(percent);
     }
 
-    pub(super) fn count_repairs(&self, count: u64) {
+    pub(crate) fn count_repairs(&self, count: u64) {
         self.state.lock().report.repaired_messages += count;
     }
 
     /// Sets the key at which a pass starts after a restart, so that restarts starve no range.
-    pub(super) fn set_position(&self, position: Bytes) {
+    pub(crate) fn set_position(&self, position: Bytes) {
         self.state.lock().position = position;
     }
 
-    pub(super) fn abandon_pass(&self) {
+    pub(crate) fn abandon_pass(&self) {
         self.state.lock().report.percent = None;
     }
 
-    pub(super) fn complete_pass(&self, start: &PassStart, now: Timestamp) {
+    pub(crate) fn complete_pass(&self, start: &PassStart, now: Timestamp) {
         let mut state = self.state.lock();
         state.settled_doubts = start.doubts;
         state.report.completed_pass = start.request;
@@ -293,7 +305,7 @@ impl Damage {
     }
 
     /// Sets or clears the damage that only a rebuild can repair.
-    pub(super) fn set_store_damage(&self, damage: Option<String>) {
+    pub(crate) fn set_store_damage(&self, damage: Option<String>) {
         self.state.lock().report.store_damage = damage.unwrap_or_default();
     }
 
@@ -303,7 +315,7 @@ impl Damage {
     }
 
     /// Returns the report, apart from the fields that describe the log.
-    pub(super) fn report(&self, messages_max: usize) -> ScrubReport {
+    pub(crate) fn report(&self, messages_max: usize) -> ScrubReport {
         let state = self.state.lock();
         let stubs = state.stubs.values();
         let messages = stubs.clone().filter_map(|it| it.message.as_ref());
