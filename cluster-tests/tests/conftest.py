@@ -37,7 +37,7 @@ def pytest_configure(config):
 def pytest_runtest_makereport(item, call):
     """A failed test shows what its nodes logged last."""
     report = yield
-    if report.failed and call.when == "call":
+    if report.failed:
         for node in item.stash.get(NODES, []):
             title = f"log of the node at {node.endpoint}"
             text = f"{node.log_tail(LOG_LINES_SHOWN)}\n{node.describe_process()}"

@@ -4,6 +4,7 @@ import json
 import os
 import re
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -21,6 +22,21 @@ def sqs_of_own(own_node):
 def squorum(*arguments: str) -> subprocess.CompletedProcess:
     command = [str(binary("squorum", "SQUORUM_BINARY")), *arguments]
     return subprocess.run(command, env=os.environ, capture_output=True, text=True, timeout=30)
+
+
+def test_a_scrape_does_not_deadlock_with_a_change_to_the_metadata(own_node, sqs_of_own):
+    # Every queue makes a scrape take longer, and so makes an overlap more likely.
+    urls = [sqs_of_own.create_queue(QueueName=f"q{it}")["QueueUrl"] for it in range(20)]
+
+    def change():
+        for number in range(300):
+            sqs_of_own.tag_queue(QueueUrl=urls[0], Tags={"number": str(number)})
+
+    with ThreadPoolExecutor() as pool:
+        changes = pool.submit(change)
+        while not changes.done():
+            assert own_node.admin_get("/metrics", 30)[0] == 200
+        changes.result()
 
 
 def test_metrics_are_well_formed_and_follow_what_is_done(own_node, sqs_of_own):

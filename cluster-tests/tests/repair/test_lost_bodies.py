@@ -132,7 +132,7 @@ def test_a_lost_notification_of_an_http_subscription_can_be_deleted(make_node):
         route.handler = lambda _: Response(503)
         ids = [topic.publish(bulk.body_of("", 100_000))["MessageId"] for _ in range(5)]
         damage.scrub(node)
-        damage.damage(node, ids[:1])
+        damage.damage(node, damage.in_files([node], ids)[:1])
         (lost,) = damage.scrub(node, status=1)["damaged_messages"]
         backlog = lost["queue_arn"]
         # The other notifications stay private.

@@ -26,7 +26,7 @@ impl Administration {
     /// Nodes that run an older version can no longer join afterward. The shards adopt the new level
     /// asynchronously.
     pub async fn finish_upgrade(&self) -> Result<u32, UpgradeError> {
-        let reached = || *self.gateway.groups.meta.feature_level.borrow();
+        let reached = || self.gateway.groups.meta.level();
         let wanted = self.node.feature_level;
         // Retry briefly, because a node that has just started may not have exchanged gossip with
         // the other members yet.

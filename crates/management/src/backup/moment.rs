@@ -139,7 +139,7 @@ impl Backups {
     /// never removed or closed, so it does if the metadata before and after the snapshot agree.
     async fn check_shards_unchanged(&self, before: &ShardsByState) -> Result<(), BackupError> {
         let meta = &self.gateway.groups.meta;
-        if Feature::Placement.is_enabled_at(*meta.feature_level.borrow()) {
+        if meta.has_feature(Feature::Placement) {
             meta.confirm().await?;
         }
         match self.shards_by_state() == *before {

@@ -17,7 +17,7 @@ impl Backups {
         if self.gateway.is_shard_open(shard) {
             return Ok(());
         }
-        let level = *self.gateway.groups.meta.feature_level.borrow();
+        let level = self.gateway.groups.meta.level();
         let handle = self
             .gateway
             .groups

@@ -26,10 +26,11 @@ impl Observer {
             .replicas()
             .into_iter()
             .map(|shard| self.group(&shard.group));
+        let discards = *gateway.activity.metrics.discards.lock();
         Observation {
             node: self.node.members.node_id(),
             name: self.node.members.reporter.name.clone(),
-            feature_level: *gateway.groups.meta.feature_level.borrow(),
+            feature_level: gateway.groups.meta.level(),
             members: self.count_members(),
             fitness: self.node.members.view.fitness().unwrap_or_default(),
             max_round_trip: gateway.time_limits().max_round_trip(),
@@ -40,7 +41,7 @@ impl Observer {
             commands: gateway.activity.metrics.commands(),
             admission: gateway.activity.metrics.admission(),
             messages: message_totals(&gateway.groups.shards),
-            discards: *gateway.activity.metrics.discards.lock(),
+            discards,
             encryption: self.observe_encryption(),
             scrub: gateway.scrub_report(0),
             queues: self.queues_by_name(),

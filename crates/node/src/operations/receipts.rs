@@ -108,8 +108,7 @@ impl Gateway {
         entries: &[ChangeVisibilityEntry],
     ) -> Result<Vec<Result<(), MessageError>>, ServiceError> {
         // A shard that has yet to follow the cluster to this level ignores the condition.
-        let has_leases =
-            Feature::LeaseHandles.is_enabled_at(*self.groups.meta.feature_level.borrow());
+        let has_leases = self.groups.meta.has_feature(Feature::LeaseHandles);
         let leased = |position: usize| {
             lease_handle::receipt_handle(&entries[position].handle).filter(|_| has_leases)
         };

@@ -95,7 +95,7 @@ impl Records for RecordStore {
     }
 
     fn feature_level(&self) -> u32 {
-        *self.meta.feature_level.borrow()
+        self.meta.level()
     }
 
     fn now(&self) -> Timestamp {

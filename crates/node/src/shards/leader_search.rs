@@ -191,6 +191,6 @@ pub(crate) async fn report_leader(replica: &Replica, request: FindLeaderRequest)
     ShardLeader {
         leader: leader.map(|node| node.0),
         term,
-        feature_level: *replica.feature_level.borrow(),
+        feature_level: replica.level(),
     }
 }

@@ -86,6 +86,11 @@ impl Replica {
         Ok(replica)
     }
 
+    /// Returns the feature level of the replica.
+    pub(crate) fn level(&self) -> u32 {
+        *self.feature_level.borrow()
+    }
+
     /// Spawns a task that is cancelled when the replica or the node stops.
     pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let (mut stop, mut shutdown) = (self.stop.subscribe(), self.node_shutdown.clone());

@@ -38,8 +38,7 @@ impl PrincipalSweeper {
                 // level 6 yet still writes a principal record just before it creates a queue. Until
                 // the queue exists, that record appears to be unused. Sleeping after the check
                 // gives any such request time to finish, so that we do not delete its record.
-                let is_due =
-                    Feature::StoredAuthorization.is_enabled_at(*self.meta.feature_level.borrow());
+                let is_due = self.meta.has_feature(Feature::StoredAuthorization);
                 sleep(INTERVAL).await;
                 if is_due && self.meta.group.can_serve_locally() {
                     start = self.round(start).await.unwrap_or_else(|error| {

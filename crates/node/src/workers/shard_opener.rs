@@ -60,7 +60,7 @@ impl ShardOpener {
 async fn open(gateway: &Gateway, id: ShardId) -> Result<(), ServiceError> {
     let meta = &gateway.groups.meta;
     let is_ready = gateway.groups.shards.replica(id).is_some_and(|replica| {
-        let level = *replica.feature_level.borrow();
+        let level = replica.level();
         replica.group.can_serve_locally() && Feature::Placement.is_enabled_at(level)
     });
     if is_ready {

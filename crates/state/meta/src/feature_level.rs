@@ -10,7 +10,7 @@
 //! |---|---|
 //! | Applying a metadata command | `cluster.feature_level.has(feature)` |
 //! | Applying a shard command | `feature.is_enabled_at(shard.feature_level())` |
-//! | Before proposing to a group | `feature.is_enabled_at(*handle.feature_level.borrow())` on that group's handle |
+//! | Before proposing to a group | `feature.is_enabled_at(handle.level())` on that group's handle |
 //!
 //! Each group records its level in its own log and never consults another group's level, because a
 //! node applies its groups at different speeds. Once a node sees a level in its replica, it can

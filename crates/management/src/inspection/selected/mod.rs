@@ -48,7 +48,10 @@ pub type SelectionResults = BTreeMap<MessageAddress, Result<ActionResult, Servic
 impl Inspector {
     /// Returns `true` if the cluster's feature level allows actions on selected messages.
     pub fn has_message_actions(&self) -> bool {
-        Feature::MessageActions.is_enabled_at(*self.gateway.groups.meta.feature_level.borrow())
+        self.gateway
+            .groups
+            .meta
+            .has_feature(Feature::MessageActions)
     }
 
     /// Checks that a redrive would not add messages to another account that has reached its

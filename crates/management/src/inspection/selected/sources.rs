@@ -72,7 +72,7 @@ impl Inspector {
         }
         let deadline = self.gateway.request_deadline();
         let local = || self.read_sources_locally(partition, seqs.clone(), true, deadline);
-        let level = *self.gateway.groups.meta.feature_level.borrow();
+        let level = self.gateway.groups.meta.level();
         let remote = async |leader| {
             let request = ReadSourcesRequest {
                 partition: Some(partition.into()),

@@ -50,9 +50,8 @@ const _: () = assert!(2 * TimeLimits::LONGEST.request().as_millis() <= CALL_RETE
 #[derive(Clone)]
 pub struct MetaHandle {
     pub group: Group<AppliedCommand>,
-    /// The feature level of the local replica. It is safe to propose any command that this level
-    /// enables.
-    pub feature_level: watch::Receiver<u32>,
+    /// Private, because borrowing it twice in one statement would deadlock with a commit.
+    feature_level: watch::Receiver<u32>,
     pub(crate) stored_level: StoredLevel,
     pub(crate) identities: IdentityCache,
     pub fence: RestoreFence,
@@ -140,8 +139,14 @@ impl MetaHandle {
         self.propose_repeatedly(encoded, command).await
     }
 
+    /// Returns the feature level of the local replica. It is safe to propose any command that this
+    /// level enables.
+    pub fn level(&self) -> u32 {
+        *self.feature_level.borrow()
+    }
+
     pub fn has_feature(&self, feature: Feature) -> bool {
-        feature.is_enabled_at(*self.feature_level.borrow())
+        feature.is_enabled_at(self.level())
     }
 
     /// Returns the time at which a request that starts now fails.
@@ -341,7 +346,7 @@ impl MetaHandle {
     /// Returns the feature level to record for a new member whose binary supports `level`. The
     /// result never exceeds the cluster's current level.
     pub fn admitted_level(&self, level: u32) -> u32 {
-        level.min(*self.feature_level.borrow())
+        level.min(self.level())
     }
 
     pub(crate) fn cluster(&self) -> Result<Option<Cluster>, NodeError> {

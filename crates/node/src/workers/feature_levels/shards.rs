@@ -23,7 +23,7 @@ pub(crate) async fn bootstrap_shard_levels(shards: &Shards, level: u32) {
         // The planner may move the shard away from a node that starts more slowly than the others.
         let is_holder = || (shard.context.membership.get()).holds(shard.node(), shard.group_id());
         let propose = async {
-            while *replica.feature_level.borrow() < level && is_holder() {
+            while replica.level() < level && is_holder() {
                 raise(shard, level).await;
                 tokio::time::sleep(RETRY_PAUSE).await;
             }

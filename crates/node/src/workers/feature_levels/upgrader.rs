@@ -58,7 +58,7 @@ impl LevelUpgrader {
     /// Raises any levels that are ready to be raised. Returns `true` if there is nothing left to
     /// do.
     async fn round(&self, stable_since: &mut Option<Instant>) -> bool {
-        let level = *self.meta.feature_level.borrow();
+        let level = self.meta.level();
         if Feature::Incarnations.is_enabled_at(level) {
             self.members.peers.require_incarnations();
         }
@@ -71,7 +71,7 @@ impl LevelUpgrader {
         self.formats.mark_known();
         let (node, membership) = (self.members.node_id(), self.members.membership.get());
         let is_lagging = |shard: &&ShardHandle| match shard.replica() {
-            Some(replica) => *replica.feature_level.borrow() < level,
+            Some(replica) => replica.level() < level,
             None => membership.holds(node, shard.group_id()),
         };
         let lagging = Vec::from_iter(self.shards.iter().filter(is_lagging));

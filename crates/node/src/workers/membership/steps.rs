@@ -98,7 +98,7 @@ impl MembershipWorker {
             let is_new = membership.member(joining_node.node).is_none()
                 && !membership.is_removed(joining_node.node)
                 && membership.replacement_of(old.node).is_none();
-            let supports_level = joining_node.feature_level >= *self.meta.feature_level.borrow();
+            let supports_level = joining_node.feature_level >= self.meta.level();
             let is_gone = !self.members.view.is_alive(old.node);
             (has_same_address && is_new && supports_level && is_gone).then(|| {
                 let (node, lost) = (joining_node.node, old.node);
@@ -117,7 +117,7 @@ impl MembershipWorker {
     /// If any member has changed its name, returns a command that stores the new names. Returns
     /// `None` if the feature level does not support member names yet.
     fn new_names(&self, membership: &ClusterMembership) -> Option<Command> {
-        if !Feature::MemberNames.is_enabled_at(*self.meta.feature_level.borrow()) {
+        if !self.meta.has_feature(Feature::MemberNames) {
             return None;
         }
         let reported = |node| match node == self.members.view.node() {
