@@ -13,7 +13,7 @@ use squorum_identities::{Profile, bootstrap_change};
 use squorum_management::{ManagedNode, StopAnswer, StopMode};
 use squorum_node::{BootstrapKeys, ChangeRecords, CheckpointOptions, ClusterHealth, NodeOptions};
 use squorum_push::{BodyLimit, Runner, RunnerOptions, Transport, TransportError};
-use squorum_types::{AccountId, FEATURE_LEVEL, Timestamp};
+use squorum_types::{AccountId, FEATURE_LEVEL, Feature, Timestamp};
 use tokio::time::sleep;
 
 use super::Shared;
@@ -65,7 +65,10 @@ fn options(machine: &Machine, plan: &Plan) -> NodeOptions {
         replication_factor: plan.replication_factor,
         time_limits: plan.limits,
         apply_on: ApplyOn::Caller,
-        feature_level: FEATURE_LEVEL - u32::from(plan.case == Case::SlowNodeDuringUpgrade),
+        feature_level: match plan.case {
+            Case::SlowNodeDuringUpgrade => Feature::Impairment.level() - 1,
+            _ => FEATURE_LEVEL,
+        },
         bootstrap_keys: plan.has_authentication.then(root_keys),
         push: Arc::new(plan.push.settings()),
         ..defaults
