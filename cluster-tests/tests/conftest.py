@@ -34,7 +34,7 @@ def pytest_configure(config):
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_makereport(item, call):
+def pytest_runtest_makereport(item):
     """A failed test shows what its nodes logged last."""
     report = yield
     if report.failed:
