@@ -44,6 +44,8 @@ impl fmt::Display for Violation {
 /// The parameters of a simulation run that the correctness checks depend on.
 #[derive(Clone, Copy, Debug)]
 pub struct OracleOptions {
+    /// Whether a log entry may move only about one message to another queue.
+    pub(crate) has_low_move_limit: bool,
     /// How far a delay or timeout may be off before we report a violation.
     pub clock_skew_ms: u64,
     /// Maximum time that a long poll may take to notice that a message is available.

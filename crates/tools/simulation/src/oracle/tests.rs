@@ -11,6 +11,7 @@ use crate::history::{
 };
 
 const OPTIONS: OracleOptions = OracleOptions {
+    has_low_move_limit: false,
     clock_skew_ms: 20,
     find_ms: 500,
     visibility_timeout_ms_max: 2_000,

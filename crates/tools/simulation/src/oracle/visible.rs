@@ -67,6 +67,10 @@ fn hidden(
     if in_doubt || history.overlaps_outage(nothing.interval) {
         return None;
     }
+    // A receive stops at a dead letter that no longer fits into its entry.
+    if rules.has_low_move_limit && history.redrive_sources.contains(&nothing.queue) {
+        return None;
+    }
     let of_queue = (nothing.queue, Tag(0))..(nothing.queue + 1, Tag(0));
     let (key, _) = messages.range(of_queue).find(|(_, message)| {
         let untouched = message

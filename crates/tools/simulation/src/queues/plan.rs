@@ -157,6 +157,7 @@ impl Plan {
             0
         };
         OracleOptions {
+            has_low_move_limit: self.moved_bytes_max.is_some(),
             clock_skew_ms: skew_ms + 20,
             find_ms: 1_000,
             visibility_timeout_ms_max: self.visibility_timeout_ms_max(),

@@ -9,6 +9,7 @@ mod faults;
 mod process;
 
 use std::collections::BTreeSet;
+use std::sync::atomic::Ordering;
 
 use squorum_types::{GroupId, Random};
 
@@ -27,6 +28,8 @@ use crate::world::{NODE_NAMES, World};
 /// Maximum time for each stage of the repairs after the faults have been healed.
 const REPAIR_MS_MAX: u64 = 40_000;
 const REPAIR_CHECK_INTERVAL_MS: u64 = 100;
+/// Events of the `queues` layer that this layer never causes.
+const UNUSED_STATS: [&str; 3] = ["copies of nodes", "finished upgrades", "version changes"];
 
 struct Run {
     world: World,
@@ -43,7 +46,8 @@ pub fn run(seed: u64, trace: Trace) -> Report {
     let mut plan = Plan::new(&mut Random::new(random.next_u64()));
     (plan.starts_with_old_version, plan.push) = (false, None);
     // With few consumers, messages wait long enough to be damaged and to be in snapshots.
-    plan.consumers = 2 + random.below(3);
+    (plan.producers, plan.consumers) = (2, 2 + random.below(3));
+    plan.send_pause_ms_max = plan.send_pause_ms_max.max(160);
     plan.moved_bytes_max = random.once_in(2).then_some(1_000);
     let shared = Shared::new(plan, random.next_u64(), trace.clone());
     let scrubbers = Scrubbers::default();
@@ -64,6 +68,7 @@ pub fn run(seed: u64, trace: Trace) -> Report {
     violations.extend(run.shared.violations());
     run.replicas.absorb_into(&trace, run.world.machines());
     let mut stats = run.shared.stats(&run.world, &run.replicas);
+    stats.retain(|(name, _)| !UNUSED_STATS.contains(name));
     stats.extend(run.faults.stats());
     Report::new(seed, &trace, run.world.now_ms(), violations, stats)
 }
@@ -82,6 +87,8 @@ impl Run {
             self.step()?;
         }
         self.world.heal();
+        // Stop the producers, or the few consumers could not drain the queues after a slow repair.
+        self.shared.is_healed.store(true, Ordering::Relaxed);
         self.scrubbers.request_pass();
         self.wait_until(Run::check_rebuilt)?;
         self.scrubbers.request_pass();
