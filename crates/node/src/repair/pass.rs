@@ -16,8 +16,8 @@ use crate::operations::Gateway;
 const BYTES_PER_SECOND: u64 = 8 << 20;
 /// The rate is raised if a pass would otherwise take longer than this.
 const PASS_SECONDS_MAX: u64 = 24 * 60 * 60;
-/// Steps are small so that they do not delay the syncs of the log.
-const STEP_BYTES: u64 = 256 << 10;
+/// Steps are small so that they delay neither requests nor the syncs of the log.
+const STEP_BYTES: u64 = 64 << 10;
 const POSITION_INTERVAL: Duration = Duration::from_secs(60);
 /// Maximum time that a pass waits for damaged log segments to be discarded.
 const DISCARD_TIMEOUT: Duration = Duration::from_secs(10);
