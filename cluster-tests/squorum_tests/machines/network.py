@@ -116,7 +116,7 @@ class Network:
     def delay(self, round_trip_seconds: float, machine: int | None = None) -> None:
         """Sets the round trip of the links of `machine`, or of all links between machines."""
         self._delay_line = self._delay_line or self._build_delay_line()
-        self._delay_line.seconds = round_trip_seconds / 2
+        self._delay_line.set_delay(round_trip_seconds / 2)
         for source, namespace in enumerate(self._namespaces):
             routes = [
                 f"route replace {address} dev {self._tunnel(source)} src {self.addresses[source]}\n"
