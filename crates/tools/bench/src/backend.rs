@@ -28,6 +28,9 @@ pub trait Backend: Sized {
 }
 
 pub trait Sender {
+    /// Returns the index of the endpoint that the connection currently uses.
+    fn endpoint(&self) -> usize;
+
     /// Sends one message per tag and waits for the server to respond to all of them.
     async fn send(&mut self, tags: &[Tag]) -> Outcome;
 }
@@ -35,6 +38,9 @@ pub trait Sender {
 pub trait Receiver {
     /// The handle used to delete a received message.
     type Handle;
+
+    /// Returns the index of the endpoint that the connection currently uses.
+    fn endpoint(&self) -> usize;
 
     /// Receives up to one batch of messages and calls `each` with the handle and body of every
     /// message.

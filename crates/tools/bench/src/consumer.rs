@@ -2,6 +2,7 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use crate::backend::{Outcome, Receiver};
+use crate::measurement::Operation;
 use crate::run::Shared;
 use crate::tag::Tag;
 
@@ -54,13 +55,15 @@ impl<R: Receiver> Consumer<R> {
         messages.clear();
         let called_at = Instant::now();
         self.called_at = called_at;
+        let endpoint = self.receiver.endpoint();
         let received = self.receiver.receive(|handle, body| {
             let now = Instant::now();
             let tag = shared.ledger.borrow_mut().receive(body, called_at, now);
             if let Some(tag) = tag.filter(|_| !shared.workload.drains_existing_messages()) {
                 let due = shared.started + Duration::from_micros(tag.due_us);
                 let elapsed = now.saturating_duration_since(due);
-                shared.measurement.borrow_mut().end_to_end.record(elapsed);
+                let mut measurement = shared.measurement.borrow_mut();
+                measurement.record(Operation::EndToEnd, endpoint, elapsed);
             }
             shared.last_receive.set(now);
             messages.push(Received { handle, tag });
@@ -71,7 +74,7 @@ impl<R: Receiver> Consumer<R> {
         }
         if !messages.is_empty() {
             let mut measurement = shared.measurement.borrow_mut();
-            measurement.receive.record(called_at.elapsed());
+            measurement.record(Operation::Receive, endpoint, called_at.elapsed());
         }
         true
     }
@@ -104,7 +107,7 @@ impl<R: Receiver> Consumer<R> {
         let reason = match outcome {
             Outcome::Done => {
                 let mut measurement = shared.measurement.borrow_mut();
-                measurement.delete.record(began.elapsed());
+                measurement.record(Operation::Delete, self.receiver.endpoint(), began.elapsed());
                 messages.drain(..).for_each(|message| done(&message));
                 return true;
             }

@@ -1,29 +1,44 @@
-use std::time::Instant;
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
 
-use squorum_load::Latencies;
+use squorum_load::{Latencies, Latency};
 
 use crate::cpu::{own_cpu_us, process_cpu_us};
 use crate::ledger::Ledger;
 
-/// The latencies recorded during the measurement window.
-#[derive(Debug)]
-pub(crate) struct Measurement {
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Operation {
     /// Time from when a send was scheduled until it was acknowledged.
-    pub(crate) send: Latencies,
-    /// Latency of receive requests that returned at least one message.
-    pub(crate) receive: Latencies,
-    pub(crate) delete: Latencies,
+    Send,
+    /// A receive request that returned at least one message.
+    Receive,
+    Delete,
     /// Time from when a message's send was scheduled until the message was received.
-    pub(crate) end_to_end: Latencies,
+    EndToEnd,
+}
+
+/// The latencies of each operation.
+#[derive(Debug, Default)]
+pub(crate) struct Operations(BTreeMap<Operation, Latencies>);
+
+impl Operations {
+    pub(crate) fn summary(&self, operation: Operation) -> Option<Latency> {
+        self.0.get(&operation)?.summary()
+    }
+}
+
+/// The latencies recorded during the measurement window.
+#[derive(Debug, Default)]
+pub(crate) struct Measurement {
+    pub(crate) total: Operations,
+    pub(crate) by_endpoint: BTreeMap<usize, Operations>,
 }
 
 impl Measurement {
-    pub(crate) fn new() -> Measurement {
-        Measurement {
-            send: Latencies::default(),
-            receive: Latencies::default(),
-            delete: Latencies::default(),
-            end_to_end: Latencies::default(),
+    pub(crate) fn record(&mut self, operation: Operation, endpoint: usize, elapsed: Duration) {
+        let at_endpoint = self.by_endpoint.entry(endpoint).or_default();
+        for operations in [&mut self.total, at_endpoint] {
+            operations.0.entry(operation).or_default().record(elapsed);
         }
     }
 }

@@ -2,6 +2,7 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use crate::backend::{Outcome, Sender};
+use crate::measurement::Operation;
 use crate::run::Shared;
 use crate::tag::Tag;
 use crate::tag_generator::TagGenerator;
@@ -35,7 +36,9 @@ pub(crate) async fn produce(
         tags.iter_mut().for_each(|tag| tag.due_us = due_us);
         while !tags.is_empty() {
             let outcome = sender.send(&tags).await;
-            if record_outcome(&shared, outcome, due, &mut tags) {
+            if record_outcome(&shared, outcome, &mut tags) {
+                let mut measurement = shared.measurement.borrow_mut();
+                measurement.record(Operation::Send, sender.endpoint(), due.elapsed());
                 continue;
             }
             tokio::time::sleep(RETRY_PAUSE).await;
@@ -52,12 +55,11 @@ pub(crate) async fn produce(
 
 /// Records the outcome of a send and returns `true` if it fully succeeded. Messages that need a
 /// retry remain in `tags`.
-fn record_outcome(shared: &Shared, outcome: Outcome, due: Instant, tags: &mut Vec<Tag>) -> bool {
+fn record_outcome(shared: &Shared, outcome: Outcome, tags: &mut Vec<Tag>) -> bool {
     let mut ledger = shared.ledger.borrow_mut();
     let reason = match outcome {
         Outcome::Done => {
             shared.last_accepted.set(Instant::now());
-            shared.measurement.borrow_mut().send.record(due.elapsed());
             tags.drain(..).for_each(|tag| ledger.acknowledge(&tag));
             return true;
         }

@@ -2,6 +2,7 @@ use serde::Serialize;
 use squorum_load::Latency;
 
 use crate::arguments::Mode;
+use crate::measurement::{Operation, Operations};
 use crate::run::{Shared, Window};
 use crate::timeline::Timeline;
 
@@ -34,6 +35,8 @@ pub struct Report {
     pub delete_ms: Option<Latency>,
     /// Time from when a send was scheduled until the message was received.
     pub end_to_end_ms: Option<Latency>,
+    /// The latencies at each endpoint that completed a request.
+    pub by_endpoint: Vec<EndpointReport>,
     /// CPU time per message, summed over all server processes.
     pub server_cpu_us_per_message: Option<f64>,
     pub server_cpu_us_per_message_by_process: Vec<Option<f64>>,
@@ -66,6 +69,30 @@ pub struct Report {
     pub(crate) tolerates_errors: bool,
 }
 
+/// The latencies of the requests that one endpoint completed.
+#[derive(Clone, Debug, Serialize)]
+pub struct EndpointReport {
+    /// The position in the list of endpoints, starting at 0.
+    pub endpoint: usize,
+    pub send_ms: Option<Latency>,
+    pub receive_ms: Option<Latency>,
+    pub delete_ms: Option<Latency>,
+    /// Covers the messages that were received here, wherever they were sent.
+    pub end_to_end_ms: Option<Latency>,
+}
+
+impl EndpointReport {
+    fn new((&endpoint, operations): (&usize, &Operations)) -> EndpointReport {
+        EndpointReport {
+            endpoint,
+            send_ms: operations.summary(Operation::Send),
+            receive_ms: operations.summary(Operation::Receive),
+            delete_ms: operations.summary(Operation::Delete),
+            end_to_end_ms: operations.summary(Operation::EndToEnd),
+        }
+    }
+}
+
 impl Report {
     /// Returns `true` if every message is accounted for and no request failed. Failed requests are
     /// ignored with `--tolerate-errors`.
@@ -77,6 +104,7 @@ impl Report {
         let (workload, ledger) = (&shared.workload, shared.ledger.borrow());
         let errors = shared.errors.borrow();
         let (start, end) = (&window.start, &window.end);
+        let (total, by_endpoint) = (&window.measurement.total, &window.measurement.by_endpoint);
         let seconds = (end.at - start.at).as_secs_f64().max(1e-9);
         let messages = match workload.mode {
             Mode::Send => end.sent - start.sent,
@@ -109,10 +137,11 @@ impl Report {
             seconds: round(seconds, 3),
             messages,
             messages_per_second: round(messages as f64 / seconds, 1),
-            send_ms: window.measurement.send.summary(),
-            receive_ms: window.measurement.receive.summary(),
-            delete_ms: window.measurement.delete.summary(),
-            end_to_end_ms: window.measurement.end_to_end.summary(),
+            send_ms: total.summary(Operation::Send),
+            receive_ms: total.summary(Operation::Receive),
+            delete_ms: total.summary(Operation::Delete),
+            end_to_end_ms: total.summary(Operation::EndToEnd),
+            by_endpoint: by_endpoint.iter().map(EndpointReport::new).collect(),
             server_cpu_us_per_message: all_server_us.and_then(per_message),
             server_cpu_us_per_message_by_process: server_us
                 .iter()

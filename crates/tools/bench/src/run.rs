@@ -96,7 +96,7 @@ impl Shared {
         Window {
             start,
             end: self.snapshot(),
-            measurement: self.measurement.replace(Measurement::new()),
+            measurement: self.measurement.take(),
             timeline: None,
         }
     }
@@ -154,7 +154,7 @@ fn share(workload: Workload, queue: String, run_id: u32) -> Result<Shared, Error
         queue,
         started: now,
         ledger: RefCell::new(ledger),
-        measurement: RefCell::new(Measurement::new()),
+        measurement: RefCell::default(),
         errors: RefCell::new(Errors::default()),
         backlog: Backlog::new(workload.is_pipeline().then_some(workload.backlog_max)),
         pacer,
@@ -239,7 +239,7 @@ async fn measure(shared: &Shared) -> Window {
         .interrupt
         .or(tokio::time::sleep(workload.warm_up))
         .await;
-    shared.measurement.replace(Measurement::new());
+    shared.measurement.take();
     let start = shared.snapshot();
     let mut timeline = workload.timeline.map(Timeline::new);
     let recording = async {
@@ -263,7 +263,7 @@ async fn drain(
     shared: &Rc<Shared>,
     receivers: Vec<impl Receiver + 'static>,
 ) -> Result<Window, Error> {
-    shared.measurement.replace(Measurement::new());
+    shared.measurement.take();
     let start = shared.snapshot();
     let consumers = spawn_consumers(shared, receivers);
     match shared

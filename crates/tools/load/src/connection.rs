@@ -108,6 +108,11 @@ impl Connection {
         self.client.endpoints.len()
     }
 
+    /// Returns the index of the endpoint that the connection currently uses.
+    pub fn endpoint(&self) -> usize {
+        self.endpoint
+    }
+
     /// Sends a request and returns the response. After an error, the connection switches to the
     /// next endpoint.
     pub async fn call(&mut self, action: Action, body: &[u8]) -> Result<Response, CallError> {

@@ -1,20 +1,26 @@
-//! Runs the `squorum bench` workloads against systems that do not implement the SQS API.
+//! Runs the `squorum bench` workloads against Squorum and its peers.
 
 mod nats;
 mod rabbitmq;
 mod servers;
+mod spread;
 
 use std::process::ExitCode;
 
 use clap::Parser;
-use squorum_bench::{Arguments, run_on};
+use squorum_bench::{Arguments, Sqs, run_on};
 
 use crate::nats::Nats;
 use crate::rabbitmq::RabbitMq;
+use crate::spread::Spread;
 
 /// Benchmark the servers listed in PEER_ADDRESSES (HOST:PORT, separated by commas)
+///
+/// PEER_QUEUES spreads the connections over that many queues.
 #[derive(Debug, Parser)]
 enum System {
+    /// Use an SQS queue at --endpoint instead of PEER_ADDRESSES
+    Sqs(Arguments),
     /// Use a NATS JetStream stream that deletes acknowledged messages
     Nats(Arguments),
     /// Use a NATS JetStream stream that retains all messages
@@ -25,9 +31,10 @@ enum System {
 
 fn main() -> ExitCode {
     let result = match System::parse() {
-        System::Nats(arguments) => run_on::<Nats<false>>(arguments),
-        System::NatsLimits(arguments) => run_on::<Nats<true>>(arguments),
-        System::Rabbitmq(arguments) => run_on::<RabbitMq>(arguments),
+        System::Sqs(arguments) => run_on::<Spread<Sqs>>(arguments),
+        System::Nats(arguments) => run_on::<Spread<Nats<false>>>(arguments),
+        System::NatsLimits(arguments) => run_on::<Spread<Nats<true>>>(arguments),
+        System::Rabbitmq(arguments) => run_on::<Spread<RabbitMq>>(arguments),
     };
     result.unwrap_or_else(|error| {
         eprintln!("peer-load: {error}");

@@ -32,10 +32,14 @@ impl Servers {
         self.0.len() as u64
     }
 
-    /// Returns the server for connection `number`. Connections are assigned round-robin and do not
-    /// fail over.
+    /// Returns the index of the server for connection `number`. Connections are assigned
+    /// round-robin and do not fail over.
+    pub(crate) fn index(&self, number: u64) -> usize {
+        (number % self.count()) as usize
+    }
+
     pub(crate) fn for_connection(&self, number: u64) -> &(String, u16) {
-        &self.0[(number % self.count()) as usize]
+        &self.0[self.index(number)]
     }
 }
 

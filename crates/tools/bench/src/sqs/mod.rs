@@ -22,7 +22,9 @@ use crate::error::Error;
 use crate::tag::Tag;
 use crate::workload::Workload;
 
-pub(crate) struct Sqs {
+/// A queue behind an SQS endpoint.
+#[derive(Debug)]
+pub struct Sqs {
     client: Rc<Client>,
     url: String,
 }
@@ -55,12 +57,17 @@ impl Backend for Sqs {
     }
 }
 
-pub(crate) struct SqsSender {
+#[derive(Debug)]
+pub struct SqsSender {
     connection: Connection,
     request: SendRequest,
 }
 
 impl Sender for SqsSender {
+    fn endpoint(&self) -> usize {
+        self.connection.endpoint()
+    }
+
     async fn send(&mut self, tags: &[Tag]) -> Outcome {
         let (action, body) = self.request.with_tags(tags);
         Outcome::from_response(self.connection.call(action, body).await, "send")

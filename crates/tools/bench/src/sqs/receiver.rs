@@ -10,7 +10,8 @@ use crate::workload::Workload;
 
 const WAIT_SECONDS: u64 = 1;
 
-pub(crate) struct SqsReceiver {
+#[derive(Debug)]
+pub struct SqsReceiver {
     connection: Connection,
     receive_body: String,
     delete_request: DeleteRequest,
@@ -35,6 +36,10 @@ impl SqsReceiver {
 impl Receiver for SqsReceiver {
     /// The receipt handle as it appears in the response, including JSON escapes.
     type Handle = Bytes;
+
+    fn endpoint(&self) -> usize {
+        self.connection.endpoint()
+    }
 
     async fn receive(&mut self, mut each: impl FnMut(Bytes, &[u8])) -> Result<(), String> {
         let request = self.receive_body.as_bytes();

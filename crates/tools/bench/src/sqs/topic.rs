@@ -111,6 +111,10 @@ pub(crate) struct Publisher {
 }
 
 impl Sender for Publisher {
+    fn endpoint(&self) -> usize {
+        self.connection.endpoint()
+    }
+
     async fn send(&mut self, tags: &[Tag]) -> Outcome {
         let tag = &mut self.body[self.tag_at..][..TAG_BYTES];
         tags[0].write(tag);

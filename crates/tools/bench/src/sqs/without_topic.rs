@@ -61,6 +61,10 @@ pub(crate) struct FanOutSender {
 }
 
 impl Sender for FanOutSender {
+    fn endpoint(&self) -> usize {
+        self.connection.endpoint()
+    }
+
     async fn send(&mut self, tags: &[Tag]) -> Outcome {
         for request in &mut self.requests {
             let (action, body) = request.with_tags(tags);

@@ -33,3 +33,15 @@ fn a_stall_adds_latency_to_every_delayed_request() {
     assert!(end_to_end.p90 >= 200.0, "{end_to_end:?}");
     assert!(report.passed(), "{report:?}");
 }
+
+#[test]
+fn latencies_are_reported_for_each_endpoint() {
+    let fake = Fake::start(Faults::default());
+    let line = "pipeline --messages 60 --producers 3 --consumers 1 --endpoint";
+    let report = bench(&fake, &format!("{line} {}", fake.endpoint()));
+    let found = report.by_endpoint.iter().map(|at| {
+        let sends = at.send_ms.unwrap().count;
+        (at.endpoint, sends, at.end_to_end_ms.is_some())
+    });
+    assert_eq!(found.collect::<Vec<_>>(), [(0, 40, true), (1, 20, false)]);
+}

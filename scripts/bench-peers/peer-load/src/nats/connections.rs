@@ -10,11 +10,16 @@ use crate::servers::{TIMEOUT, WAIT, with_timeout};
 
 pub(crate) struct Publisher {
     pub(super) client: Client,
+    pub(super) server: usize,
     pub(super) subject: Subject,
     pub(super) size: usize,
 }
 
 impl Sender for Publisher {
+    fn endpoint(&self) -> usize {
+        self.server
+    }
+
     /// Publishes each message separately and waits for all acknowledgements.
     async fn send(&mut self, tags: &[Tag]) -> Outcome {
         let bodies = tags.iter().map(|tag| tag.body(self.size).into());
@@ -36,6 +41,7 @@ impl Sender for Publisher {
 
 pub(crate) struct Fetcher {
     client: Client,
+    server: usize,
     /// The subscription on which all fetches receive messages. Reusing it avoids subscribing once
     /// per fetch.
     inbox: Subscriber,
@@ -46,7 +52,12 @@ pub(crate) struct Fetcher {
 }
 
 impl Fetcher {
-    pub(super) async fn new(client: Client, subject: Subject, batch: u64) -> Result<Self, Error> {
+    pub(super) async fn new(
+        client: Client,
+        server: usize,
+        subject: Subject,
+        batch: u64,
+    ) -> Result<Self, Error> {
         let inbox_subject = Subject::from(client.new_inbox());
         // With both `no_wait` and `expires`, the server returns the available messages immediately
         // and waits only if there are none. This matches `WaitTimeSeconds` in SQS.
@@ -58,6 +69,7 @@ impl Fetcher {
             subject,
             batch,
             client,
+            server,
         })
     }
 }
@@ -65,6 +77,10 @@ impl Fetcher {
 impl Receiver for Fetcher {
     /// The subject to which the acknowledgement is sent.
     type Handle = Subject;
+
+    fn endpoint(&self) -> usize {
+        self.server
+    }
 
     async fn receive(&mut self, mut each: impl FnMut(Subject, &[u8])) -> Result<(), String> {
         let (subject, inbox) = (self.subject.clone(), self.inbox_subject.clone());

@@ -56,6 +56,7 @@ impl<const RETAINS_ALL: bool> Backend for Nats<RETAINS_ALL> {
     async fn sender(&self, workload: &Workload, number: u64) -> Result<Publisher, Error> {
         Ok(Publisher {
             client: connect(&self.servers, number).await?,
+            server: self.servers.index(number),
             subject: self.stream.as_str().into(),
             size: workload.size,
         })
@@ -64,7 +65,8 @@ impl<const RETAINS_ALL: bool> Backend for Nats<RETAINS_ALL> {
     async fn receiver(&self, workload: &Workload, number: u64) -> Result<Fetcher, Error> {
         let client = connect(&self.servers, number).await?;
         let subject = format!("$JS.API.CONSUMER.MSG.NEXT.{}.{CONSUMER}", self.stream);
-        Fetcher::new(client, subject.into(), workload.batch).await
+        let server = self.servers.index(number);
+        Fetcher::new(client, server, subject.into(), workload.batch).await
     }
 
     async fn delete_queue(self) -> Result<(), Error> {

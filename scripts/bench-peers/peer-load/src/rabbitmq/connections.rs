@@ -14,6 +14,7 @@ use crate::servers::{Servers, WAIT, with_timeout};
 /// An AMQP connection with a single channel.
 pub(super) struct Link {
     pub(super) channel: Channel,
+    server: usize,
     _connection: Connection,
 }
 
@@ -25,6 +26,7 @@ impl Link {
         let connection = with_timeout("connect", Connection::open(&arguments)).await?;
         Ok(Link {
             channel: with_timeout("connect", connection.open_channel(None)).await?,
+            server: servers.index(number),
             _connection: connection,
         })
     }
@@ -79,6 +81,10 @@ impl Publisher {
 }
 
 impl Sender for Publisher {
+    fn endpoint(&self) -> usize {
+        self.link.server
+    }
+
     /// Publishes each message separately and waits for all confirms.
     async fn send(&mut self, tags: &[Tag]) -> Outcome {
         outcome(with_timeout("publish", self.publish(tags)).await)
@@ -110,6 +116,10 @@ impl Consumer {
 impl Receiver for Consumer {
     /// The delivery tag.
     type Handle = u64;
+
+    fn endpoint(&self) -> usize {
+        self.link.server
+    }
 
     async fn receive(&mut self, mut each: impl FnMut(u64, &[u8])) -> Result<(), String> {
         let mut messages = Vec::new();
