@@ -5,22 +5,34 @@ import json
 import os
 import shutil
 import signal
+import subprocess
 import sys
 from collections.abc import Iterator
 from itertools import product
 from pathlib import Path
 
 from comparison import machine, table
+from comparison.conditions import Conditions
 from comparison.measurement import MeasurementError, measure
 from comparison.results import Measurement, Results
-from comparison.systems import BASELINE, DEFAULT_SYSTEMS, SYSTEMS, WITH_CROWD
-from comparison.workloads import DEFAULT_WORKLOADS, SELECTABLE_WORKLOADS, Timing
+from comparison.systems import BASELINE, DEFAULT_SYSTEMS, PEERS, SYSTEMS, WITH_CROWD
+from comparison.workloads import (
+    DEFAULT_WORKLOADS,
+    DRAIN,
+    PARAMETERS,
+    SELECTABLE_WORKLOADS,
+    Timing,
+    parse_workload,
+)
+
+DELAY_MS_MAX = 500
 
 
 def main() -> int:
     arguments = parse_arguments()
     if "squorum-crowded" in arguments.systems and "CROWDED_PIDS" not in os.environ:
         os.execv(WITH_CROWD[0], (*WITH_CROWD, str(arguments.crowd_percent), *sys.orig_argv))
+    install_peers(arguments.systems)
     timing = Timing(
         duration_s=arguments.duration,
         warm_up_s=arguments.warm_up,
@@ -28,7 +40,8 @@ def main() -> int:
         drain_limit_s=arguments.drain_limit,
     )
     crowded_resident_mib = json.loads(os.environ.get("CROWDED_RESIDENT_MIB", "{}"))
-    results = Results(machine.describe(), timing, crowded_resident_mib)
+    conditions = Conditions(arguments.round_trip_ms, arguments.sync_ms)
+    results = Results(machine.describe(), timing, conditions, crowded_resident_mib)
     # Clusters run in their own sessions, so they would outlive this process unless it stops them.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     try:
@@ -62,6 +75,11 @@ def parse_arguments() -> argparse.Namespace:
     ):
         suffix = f" (default: {default})" if default else ""
         parser.add_argument(option, type=int, metavar="N", default=default, help=text + suffix)
+    for option, text in (
+        ("--round-trip-ms", "delay the traffic between nodes by this round trip (requires root)"),
+        ("--sync-ms", "let each node's disk serve one sync at a time, each taking this long"),
+    ):
+        parser.add_argument(option, type=float, metavar="MS", default=0, help=text)
     parser.add_argument(
         "--json", type=Path, metavar="FILE", help="save the results after each measurement"
     )
@@ -71,9 +89,9 @@ def parse_arguments() -> argparse.Namespace:
     ):
         optional = [name for name in choices if name not in defaults]
         text = f"default: {' '.join(defaults)}; also available: {' '.join(optional)}"
-        parser.add_argument(
-            option, nargs="+", choices=choices, default=defaults, metavar="NAME", help=text
-        )
+        if option == "--workloads":
+            text += f"; append ,PARAMETER=N to set any of: {' '.join(PARAMETERS)}"
+        parser.add_argument(option, nargs="+", default=defaults, metavar="NAME", help=text)
     arguments = parser.parse_args()
     if arguments.backlog_duration is None:
         arguments.backlog_duration = arguments.duration * 3 // 2
@@ -90,6 +108,21 @@ def validate(parser: argparse.ArgumentParser, arguments: argparse.Namespace) -> 
             parser.error(f"--{name.replace('_', '-')} must be at least {minimum}")
     if not 1 <= arguments.crowd_percent <= 100:
         parser.error("--crowd-percent must be between 1 and 100")
+    for name in ("round_trip_ms", "sync_ms"):
+        if not 0 <= getattr(arguments, name) <= DELAY_MS_MAX:
+            parser.error(f"--{name.replace('_', '-')} must be between 0 and {DELAY_MS_MAX}")
+    if arguments.round_trip_ms and os.geteuid() != 0:
+        parser.error("--round-trip-ms requires root, to create a network namespace")
+    if "squorum-crowded" in arguments.systems and (arguments.round_trip_ms or arguments.sync_ms):
+        parser.error("squorum-crowded does not support --round-trip-ms or --sync-ms")
+    for name in arguments.systems:
+        if name not in SYSTEMS:
+            parser.error(f"unknown system {name}; choose from {', '.join(SYSTEMS)}")
+    try:
+        if DRAIN in [parse_workload(name) for name in arguments.workloads]:
+            parser.error("the drain is part of the workload backlog")
+    except ValueError as error:
+        parser.error(str(error))
     if "squorum-baseline" in arguments.systems and not BASELINE:
         parser.error("squorum-baseline requires the path of another build in BASELINE_BINARY")
     if not any(schedule(1, arguments.workloads, arguments.systems)):
@@ -98,11 +131,29 @@ def validate(parser: argparse.ArgumentParser, arguments: argparse.Namespace) -> 
         parser.error(f"cannot write to the directory {arguments.json.parent.resolve()}")
     if arguments.json and arguments.json.exists():
         parser.error(f"{arguments.json.resolve()} already exists; delete it or choose another name")
-    for name in ("SQUORUM_BINARY", "BASELINE_BINARY", "PEER_LOAD", "NATS_SERVER"):
+    for name in (
+        "SQUORUM_BINARY",
+        "BASELINE_BINARY",
+        "PEER_LOAD",
+        "NATS_SERVER",
+        "RABBITMQ_SERVER",
+    ):
         if (path := os.environ.get(name)) and not shutil.which(path):
             parser.error(f"{name} is set to {path}, which is not an executable")
     if (path := os.environ.get("SQUORUM_BENCH_DIR")) and not os.access(path, os.W_OK):
         parser.error(f"SQUORUM_BENCH_DIR is set to {path}, which is not a writable directory")
+
+
+def install_peers(systems: list[str]) -> None:
+    """Installs the selected peers up front, because a network namespace cannot download them."""
+    for peer in PEERS:
+        variable = f"{peer.upper()}_SERVER"
+        if not os.environ.get(variable) and any(name.startswith(peer) for name in systems):
+            installer = f"scripts/bench-peers/install-{peer}-server"
+            done = subprocess.run([installer], stdout=subprocess.PIPE, text=True)
+            if done.returncode != 0:
+                sys.exit(2)
+            os.environ[variable] = done.stdout.strip()
 
 
 def schedule(
@@ -116,7 +167,7 @@ def schedule(
     for index in range(rounds):
         first = index % len(systems)
         for workload, system in product(workloads, systems[first:] + systems[:first]):
-            if workload in SYSTEMS[system].workloads:
+            if parse_workload(workload).base in SYSTEMS[system].workloads:
                 yield index + 1, workload, system
 
 
@@ -134,7 +185,7 @@ def measure_rounds(arguments: argparse.Namespace, results: Results) -> None:
         arguments.rounds, arguments.workloads, arguments.systems
     ):
         try:
-            measure(number, workload, system, results.timing, record)
+            measure(number, workload, system, results, record)
         except MeasurementError as error:
             results.failures.append(f"round {number}, {workload}, {system}: {error}")
             save_and_log(results.failures[-1])

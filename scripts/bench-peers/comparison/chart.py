@@ -11,7 +11,7 @@ from comparison import ratios
 from comparison.metrics import RATE
 from comparison.results import Results
 from comparison.systems import SYSTEMS
-from comparison.workloads import BACKLOG
+from comparison.workloads import BACKLOG, FIXED_RATE
 
 WIDTH, MARGIN = 800, 24
 PLOT_LEFT, PLOT_RIGHT, PLOT_HEIGHT = 84, 764, 220
@@ -70,7 +70,9 @@ def render(results: Results) -> str:
     compared = list(ratios.to_better_peer(results))
     if rates := {r.workload.title: r.values for r in compared if r.metric == RATE}:
         draw_ratios(canvas, "Throughput relative to the better peer", "Higher", rates)
-    if costs := {ratios.METRIC_TITLES[r.metric]: r.values for r in compared if r.metric != RATE}:
+    if costs := {
+        ratios.METRIC_TITLES[r.metric]: r.values for r in compared if r.workload is FIXED_RATE
+    }:
         title = "Latency and CPU at 500 messages/s, relative to the better peer"
         draw_ratios(canvas, title, "Lower", costs)
     if not canvas.elements:

@@ -34,7 +34,11 @@ class DiskUsage:
 def server_usage() -> list[ProcessUsage]:
     """Returns the usage of each server process that the launcher started."""
     pids = os.environ["SQUORUM_SERVER_PIDS"].split(",")
-    return [parse_process_usage(Path(f"/proc/{pid}/stat").read_text()) for pid in pids]
+    return [process_usage(pid) for pid in pids]
+
+
+def process_usage(pid: str) -> ProcessUsage:
+    return parse_process_usage(Path(f"/proc/{pid}/stat").read_text())
 
 
 def parse_process_usage(stat: str) -> ProcessUsage:

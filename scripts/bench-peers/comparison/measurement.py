@@ -10,9 +10,9 @@ import threading
 from collections.abc import Callable
 from dataclasses import asdict
 
-from comparison.results import Measurement
+from comparison.results import Measurement, Results
 from comparison.systems import SYSTEMS
-from comparison.workloads import BACKLOG, Timing
+from comparison.workloads import BACKLOG, parse_workload
 
 # Time allowed for starting and stopping the nodes, and for waiting for missing messages.
 TIMEOUT_MARGIN_S = 300
@@ -26,15 +26,17 @@ def measure(
     round_number: int,
     workload: str,
     system: str,
-    timing: Timing,
+    results: Results,
     record: Callable[[Measurement], None],
 ) -> None:
     """Runs a workload, and calls `record` as soon as each of its phases has finished."""
-    command = [*SYSTEMS[system].launcher, sys.executable, "-m", "comparison.driver"]
+    timing = results.timing
+    command = [*results.conditions.command_prefix(), *SYSTEMS[system].launcher]
+    command += [sys.executable, "-m", "comparison.driver"]
     command += [str(round_number), workload, system, json.dumps(asdict(timing))]
     backlog_s = timing.backlog_duration_s + timing.drain_limit_s
     load_s = backlog_s if workload == BACKLOG.name else timing.duration_s
-    timeout_s = timing.warm_up_s + load_s + TIMEOUT_MARGIN_S
+    timeout_s = (timing.warm_up_s + load_s) * parse_workload(workload).series + TIMEOUT_MARGIN_S
     with subprocess.Popen(command, stdout=subprocess.PIPE, start_new_session=True) as process:
         assert process.stdout is not None
         watchdog = threading.Timer(timeout_s, terminate_group, [process.pid])

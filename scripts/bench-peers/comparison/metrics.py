@@ -3,10 +3,10 @@
 import os
 import time
 from dataclasses import dataclass
-from statistics import median
+from statistics import median, quantiles
 from typing import Self
 
-from comparison import machine
+from comparison import distance, machine
 from comparison.results import Metrics, Report
 from comparison.systems import REPLICAS
 
@@ -22,16 +22,21 @@ class Sample:
     client_cpu_s: float
     servers: list[machine.ProcessUsage]
     disk: machine.DiskUsage | None
+    delay_line_cpu_s: float
+    round_trip_ms: float | None
 
     @classmethod
     def take(cls) -> Self:
         times = os.times()
+        delay_line = os.environ.get("DELAY_LINE_PID")
         return cls(
             time_s=time.monotonic(),
             busy_s=machine.busy_s(),
             client_cpu_s=times.children_user + times.children_system,
             servers=machine.server_usage(),
             disk=machine.disk_usage(),
+            delay_line_cpu_s=machine.process_usage(delay_line).cpu_s if delay_line else 0,
+            round_trip_ms=distance.ping_ms() if delay_line else None,
         )
 
 
@@ -49,6 +54,14 @@ def load_metrics(report: Report, samples: list[Sample]) -> Metrics:
     if messages := max(report["sent"], report["deleted"]):
         metrics |= per_message_metrics(messages, report["size"], samples[0], samples[-1])
     return metrics | machine_metrics(samples)
+
+
+def node_metrics(report: Report, leaders: list[int] | None) -> Metrics:
+    """Returns the highest median send latency of all nodes, and of those that lead no partition."""
+    sends = {it["endpoint"]: it["send_ms"]["p50"] for it in report["by_endpoint"] if it["send_ms"]}
+    followers = [ms for node, ms in sends.items() if leaders and node not in leaders]
+    groups = {"worst_node_send_ms_p50": [*sends.values()], "worst_follower_send_ms_p50": followers}
+    return {name: max(values) for name, values in groups.items() if values}
 
 
 def per_message_metrics(messages: int, size: int, first: Sample, last: Sample) -> Metrics:
@@ -90,11 +103,18 @@ def idle_metrics(first: Sample, last: Sample) -> Metrics:
 def machine_metrics(samples: list[Sample]) -> Metrics:
     first, last = samples[0], samples[-1]
     non_client_s = (last.busy_s - first.busy_s) - (last.client_cpu_s - first.client_cpu_s)
-    other_cores = non_client_s / (last.time_s - first.time_s) - sum(cores_by_server(first, last))
-    return {
+    seconds = last.time_s - first.time_s
+    delay_line_cores = (last.delay_line_cpu_s - first.delay_line_cpu_s) / seconds
+    other_cores = non_client_s / seconds - sum(cores_by_server(first, last)) - delay_line_cores
+    metrics = {
         "other_cores": max(0.0, other_cores),
         "peak_resident_mib": max(server.resident_mib for s in samples for server in s.servers),
     }
+    if round_trips := [sample.round_trip_ms for sample in samples if sample.round_trip_ms]:
+        metrics["round_trip_ms_p50"] = median(round_trips)
+        metrics["round_trip_ms_p99"] = quantiles(round_trips, n=100, method="inclusive")[-1]
+        metrics["delay_line_cores"] = delay_line_cores
+    return metrics
 
 
 def cores_by_server(first: Sample, last: Sample) -> list[float]:

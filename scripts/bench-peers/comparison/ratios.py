@@ -6,15 +6,16 @@ from dataclasses import dataclass
 from comparison.metrics import RATE, SERVER_CPU
 from comparison.results import Results
 from comparison.systems import PEERS, SYSTEMS
-from comparison.workloads import FIXED_RATE, WORKLOADS, Workload
+from comparison.workloads import WORKLOADS, Workload
 
 METRIC_TITLES = {
     RATE: "throughput",
     SERVER_CPU: "server CPU per message",
+    "send_ms_p50": "send p50",
     "end_to_end_ms_p50": "end-to-end p50",
     "end_to_end_ms_p99": "end-to-end p99",
 }
-FIXED_RATE_METRICS = ("end_to_end_ms_p50", "end_to_end_ms_p99", SERVER_CPU)
+FIXED_RATE_METRICS = ("send_ms_p50", "end_to_end_ms_p50", "end_to_end_ms_p99", SERVER_CPU)
 
 
 @dataclass(frozen=True)
@@ -29,12 +30,13 @@ class Ratio:
 
 def to_better_peer(results: Results) -> Iterator[Ratio]:
     """Compares Squorum with the better peer, which is chosen for each round and metric."""
-    for name, workload in WORKLOADS.items():
+    for workload in results.workloads():
+        name = workload.name
         peers = [peer for peer in PEERS if results.select(name, peer)]
         if not peers:
             continue
         title = f"Squorum / {'better peer' if len(peers) > 1 else SYSTEMS[peers[0]].title}"
-        for metric in FIXED_RATE_METRICS if workload is FIXED_RATE else (RATE,):
+        for metric in FIXED_RATE_METRICS if workload.rate else (RATE,):
             own = results.by_round(name, "squorum", metric)
             others = [results.by_round(name, peer, metric) for peer in peers]
             better = max if metric == RATE else min
@@ -64,8 +66,9 @@ def between_variants(results: Results) -> Iterator[Ratio]:
         ("Squorum / baseline", "squorum", "squorum-baseline"),
         ("Squorum / NATS, retaining all", "squorum", "nats-limits"),
     ):
-        for name, workload in WORKLOADS.items():
-            for metric in FIXED_RATE_METRICS if workload is FIXED_RATE else (RATE, SERVER_CPU):
+        for workload in results.workloads():
+            name = workload.name
+            for metric in FIXED_RATE_METRICS if workload.rate else (RATE, SERVER_CPU):
                 reference = results.by_round(name, denominator, metric)
                 if values := divide(results.by_round(name, numerator, metric), reference):
                     yield Ratio(workload, metric, title, values)

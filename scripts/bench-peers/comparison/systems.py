@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from comparison.workloads import WORKLOADS
 
 REPLICAS = 3
-BENCH = (os.environ.get("SQUORUM_BINARY", "squorum"), "bench")
 BASELINE = os.environ.get("BASELINE_BINARY", "")
 PEER_LOAD = os.environ.get("PEER_LOAD", "peer-load")
+BENCH = (PEER_LOAD, "sqs")
 
 WITH_NODES = ("scripts/with-nodes", str(REPLICAS))
 WITH_NATS = ("scripts/bench-peers/with-nats", str(REPLICAS))
@@ -34,12 +34,14 @@ class System:
     launcher: tuple[str, ...]
     load_generator: tuple[str, ...] = BENCH
     workloads: frozenset[str] = frozenset(WORKLOADS)
+    # Whether SQUORUM_ADMIN describes the measured nodes, and needs no key or certificate.
+    shows_leaders: bool = False
 
 
 SYSTEMS = {
     system.name: system
     for system in (
-        System("squorum", "Squorum", WITH_NODES),
+        System("squorum", "Squorum", WITH_NODES, shows_leaders=True),
         System(
             "squorum-closed",
             "Squorum, authenticated",
@@ -56,11 +58,13 @@ SYSTEMS = {
             "squorum-placed",
             "Squorum, replication factor 3",
             ("env", "SQUORUM_REPLICATION_FACTOR=3", *WITH_NODES),
+            shows_leaders=True,
         ),
         System(
             "squorum-baseline",
             "Squorum, baseline",
             ("env", f"SQUORUM_BINARY={BASELINE}", *WITH_NODES),
+            shows_leaders=True,
         ),
         # The crowded cluster is filled once and keeps running while fresh nodes are measured. For
         # symmetry, an idle fresh cluster runs while the crowded one is measured.

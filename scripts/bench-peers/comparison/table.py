@@ -7,9 +7,15 @@ from statistics import median
 
 from comparison import ratios
 from comparison.metrics import RATE, SERVER_CPU
-from comparison.results import Measurement, Results
+from comparison.results import Measurement, Report, Results
 from comparison.systems import SYSTEMS
-from comparison.workloads import WORKLOADS
+
+OPERATIONS = {
+    "send_ms": "send",
+    "receive_ms": "receive",
+    "delete_ms": "delete",
+    "end_to_end_ms": "end-to-end",
+}
 
 
 @dataclass(frozen=True)
@@ -57,12 +63,23 @@ TABLES = {
         Column("send_ms_p50", "send p50", 2),
         Column("send_ms_p99", "send p99", 2),
     ],
+    "Slowest node, in milliseconds": [
+        Column("worst_node_send_ms_p50", "send p50, any node", 2, shows_range=True),
+        Column("worst_follower_send_ms_p50", "send p50, follower", 2, shows_range=True),
+    ],
+    "Delay between nodes": [
+        Column("round_trip_ms_p50", "ping p50, ms", 2),
+        Column("round_trip_ms_p99", "ping p99, ms", 2),
+        Column("delay_line_cores", "delay line cores", 2),
+    ],
     "Idle cluster": [IDLE_CPU, Column("mean_node_cpu_percent", "mean of all nodes", 2), MEMORY],
 }
 
 
 def render(results: Results) -> str:
-    sections = {title: metric_table(results, columns) for title, columns in TABLES.items()}
+    sections = {"Conditions": results.conditions.describe()}
+    sections |= {title: metric_table(results, columns) for title, columns in TABLES.items()}
+    sections["Each node, p50 / p99 in milliseconds"] = node_table(results)
     memory = [[step, f"{mib:,.0f}"] for step, mib in results.crowded_resident_mib.items()]
     sections["Filling the crowded cluster"] = markdown(["added"], ["MiB, largest node"], memory)
     sections["Ratios within each round"] = ratio_table(results)
@@ -81,7 +98,8 @@ def progress(measurement: Measurement) -> str:
 
 
 def label(measurement: Measurement) -> str:
-    return f"round {measurement.round}, {measurement.workload}, {measurement.system}"
+    queue = f", queue {measurement.queue}" if measurement.queue > 1 else ""
+    return f"round {measurement.round}, {measurement.workload}, {measurement.system}{queue}"
 
 
 def warnings(measurement: Measurement) -> Iterator[str]:
@@ -96,13 +114,35 @@ def warnings(measurement: Measurement) -> Iterator[str]:
 
 def metric_table(results: Results, columns: list[Column]) -> str:
     rows = []
-    for workload, system in product(WORKLOADS, SYSTEMS):
-        if results.by_round(workload, system, columns[0].metric):
-            cells = [
-                c.format(results.by_round(workload, system, c.metric).values()) for c in columns
-            ]
-            rows.append([WORKLOADS[workload].title, SYSTEMS[system].title, *cells])
+    for workload, system in product(results.workloads(), SYSTEMS):
+        values = [results.by_round(workload.name, system, c.metric).values() for c in columns]
+        if values[0]:
+            rows.append(
+                [workload.title, SYSTEMS[system].title, *map(Column.format, columns, values)]
+            )
     return markdown(["workload", "system"], [column.title for column in columns], rows)
+
+
+def node_table(results: Results) -> str:
+    """Lists the workloads with a fixed rate. A node has a row for each role that it had."""
+    rows = []
+    for workload, system in product(results.workloads(), SYSTEMS):
+        rounds: dict[tuple[int, int, str], list[Report]] = {}
+        for m in results.select(workload.name, system) if workload.rate else []:
+            for report in m.report.get("by_endpoint", []):
+                node = report["endpoint"]
+                role = "-" if not m.leaders else "leader" if node in m.leaders else "follower"
+                rounds.setdefault((m.queue, node + 1, role), []).append(report)
+        for key, reports in sorted(rounds.items()):
+            cells = [percentiles([it[name] for it in reports if it[name]]) for name in OPERATIONS]
+            rows.append([workload.title, SYSTEMS[system].title, *map(str, key), *cells])
+    return markdown(["workload", "system", "queue", "node", "role"], [*OPERATIONS.values()], rows)
+
+
+def percentiles(latencies: list[dict[str, float]]) -> str:
+    if not latencies:
+        return "-"
+    return " / ".join(f"{median(it[p] for it in latencies):,.2f}" for p in ("p50", "p99"))
 
 
 def ratio_table(results: Results) -> str:
