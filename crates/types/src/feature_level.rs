@@ -5,7 +5,7 @@
 //! reaches that level. See `FeatureLevel` in `squorum-meta` for how the cluster's level is raised.
 
 /// The highest feature level that this build supports. Level 1 is the first release.
-pub const FEATURE_LEVEL: u32 = 14;
+pub const FEATURE_LEVEL: u32 = 15;
 
 /// A behaviour that the cluster enables when it reaches a feature level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -94,6 +94,9 @@ pub enum Feature {
     /// A message whose body is damaged becomes a stub, which the node fills from another replica.
     /// Nodes scrub their data, and the log marks the start of each batch.
     Repair,
+    /// A gateway sends to the partition with the nearest leader. An older gateway would let the
+    /// backlogs of distant partitions starve.
+    NearestPartition,
 }
 
 impl Feature {
@@ -133,6 +136,7 @@ impl Feature {
             | Feature::GuardedMembership
             | Feature::MaxRoundTrip => 13,
             Feature::Repair => 14,
+            Feature::NearestPartition => 15,
         }
     }
 

@@ -4,7 +4,8 @@
 //! Readers get plain numbers and are responsible for encoding them.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
 
 /// A count of events since the process started.
 #[derive(Debug, Default)]
@@ -105,9 +106,51 @@ impl DurationCounts {
     }
 }
 
+/// The shortest duration that was recorded in about the last minute.
+///
+/// Unlike an average, the minimum excludes the time spent in queues, so it does not grow with load.
+#[derive(Debug, Default)]
+pub struct RecentMinimum(Mutex<[Option<(Instant, Duration)>; 2]>);
+
+impl RecentMinimum {
+    /// The samples are kept as the minimums of two consecutive periods of this length.
+    const PERIOD: Duration = Duration::from_secs(30);
+
+    pub fn record(&self, sample: Duration, now: Instant) {
+        let mut periods = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        match &mut periods[0] {
+            Some((start, minimum)) if now < *start + Self::PERIOD => {
+                *minimum = sample.min(*minimum)
+            }
+            current => *periods = [Some((now, sample)), *current],
+        }
+    }
+
+    /// Returns zero if there is no recent sample.
+    pub fn get(&self, now: Instant) -> Duration {
+        let periods = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let periods = periods.into_iter().flatten();
+        let recent = periods.filter(|(start, _)| now < *start + 2 * Self::PERIOD);
+        recent.map(|(_, it)| it).min().unwrap_or_default()
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_minimum_is_forgotten_within_a_minute() {
+        let (minimum, start) = (RecentMinimum::default(), Instant::now());
+        let at = |seconds| start + Duration::from_secs(seconds);
+        let record = |ms, seconds| {
+            minimum.record(Duration::from_millis(ms), at(seconds));
+            minimum.get(at(seconds)).as_millis()
+        };
+        assert_eq!([record(5, 0), record(2, 10), record(9, 20)], [5, 2, 2]);
+        assert_eq!([record(9, 40), record(8, 65), record(9, 75)], [2, 8, 8]);
+        assert_eq!(minimum.get(at(140)), Duration::ZERO);
+    }
 
     #[test]
     fn upper_bounds_are_inclusive() {

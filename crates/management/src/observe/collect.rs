@@ -26,6 +26,13 @@ impl Observer {
             .replicas()
             .into_iter()
             .map(|shard| self.group(&shard.group));
+        let (membership, delays) = (
+            self.node.members.membership.get(),
+            gateway.groups.shards.delays(),
+        );
+        let others = membership
+            .active()
+            .filter(|it| *it != self.node.members.node_id());
         let discards = *gateway.activity.metrics.discards.lock();
         Observation {
             node: self.node.members.node_id(),
@@ -34,6 +41,8 @@ impl Observer {
             members: self.count_members(),
             fitness: self.node.members.view.fitness().unwrap_or_default(),
             max_round_trip: gateway.time_limits().max_round_trip(),
+            wires: others.map(|it| (it, delays.wire(it))).collect(),
+            pacing: gateway.groups.shards.pacing(),
             groups: [meta].into_iter().chain(shards).collect(),
             log: self.log(),
             snapshots: self.node.transport.snapshots(),

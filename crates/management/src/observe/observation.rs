@@ -26,6 +26,9 @@ pub struct Observation {
     pub members: MemberCounts,
     pub fitness: Fitness,
     pub max_round_trip: std::time::Duration,
+    /// The wire time to each other member.
+    pub wires: Vec<(NodeId, std::time::Duration)>,
+    pub pacing: Vec<(squorum_types::ShardId, squorum_node::shards::Pacing)>,
     /// The metadata group, followed by the shards in order.
     pub groups: Vec<GroupObservation>,
     pub log: LogObservation,

@@ -7,7 +7,7 @@ use squorum_meta::plan::{self, OpenShards};
 use squorum_meta::{Placement, QueueKey, read};
 use squorum_topics::records;
 use squorum_types::service::{CreationPermit, NewResource, Quotas, ServiceError};
-use squorum_types::{Caller, GroupId, QueueAttributes, QueueName, ShardId};
+use squorum_types::{Caller, GroupId, QueueAttributes, QueueId, QueueName, ShardId};
 use tokio::time::timeout;
 
 use crate::error::failed_read;
@@ -38,14 +38,18 @@ impl Gateway {
             shards: Vec::new(),
             _creation: Arc::clone(&self.dispatch.creations),
         };
+        // This predicts the queue's ID, which determines where its partitions start.
+        let next_id = read::next_queue_id(&self.groups.store).map_err(failed_read)?;
+        let id = QueueId(next_id.0 + concurrent);
         if let Some(open) = self.open_shards(&membership.placement) {
             if !name.is_internal() {
                 new.count = open.partition_count(attributes, node_count, count);
             }
-            // This predicts the queue's ID, so that consecutive queues take turns.
-            let next_id = read::next_queue_id(&self.groups.store).map_err(failed_read)?;
-            new.shards = open.choose(&[], new.count, next_id.0 + concurrent);
+            new.shards = open.choose(&[], new.count, id.0);
             new.count = (new.shards.len() as u16).max(1);
+        } else if !name.is_internal() && !attributes.is_fifo() {
+            let members = Vec::from_iter(membership.active_set());
+            new.count = plan::partitions_for_every_leader(id, cluster.shard_count, &members);
         }
         Ok(new)
     }

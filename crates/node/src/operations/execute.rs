@@ -162,11 +162,13 @@ impl Gateway {
                 ))
             }
             // A late response costs no throughput while other consumers are idle. In a FIFO queue,
-            // however, it would keep the message's group locked.
+            // however, it would keep the message's group locked. At a distance, the saved entry is not
+            // worth the wait.
             Operation::Delete(_)
                 if !queue.attributes.is_fifo()
                     && shard.has_waiters(partition)
-                    && shard.status(partition).in_flight <= LIGHT_LOAD_IN_FLIGHT_MAX =>
+                    && shard.status(partition).in_flight <= LIGHT_LOAD_IN_FLIGHT_MAX
+                    && !shard.session.pacing().is_mostly_wire() =>
             {
                 Sharing::WithNextSend
             }

@@ -18,7 +18,7 @@ mod leader_reads;
 mod leader_service;
 mod limits;
 mod moves;
-mod partition_order;
+mod poll_order;
 mod publish;
 mod publish_routes;
 mod push;

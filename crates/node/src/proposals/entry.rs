@@ -14,7 +14,10 @@ use super::batch::Batch;
 
 /// Approximate limit on the total size of the commands in an entry. A batch that exceeds the limit
 /// gets an entry of its own.
-pub(crate) const ENTRY_BYTES_MAX: usize = 1024 * 1024;
+///
+/// Receives and deletes wait for the entries that are in flight. With a higher limit, the largest
+/// messages would share entries, and consumers would fall behind producers.
+pub(crate) const ENTRY_BYTES_MAX: usize = 512 * 1024;
 pub(crate) const ENTRY_COMMANDS_MAX: usize = 1024;
 /// Field numbers in `queue.proto`.
 const ENTRY_BATCHES: u32 = 3;

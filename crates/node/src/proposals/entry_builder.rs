@@ -6,10 +6,11 @@ use tokio::sync::oneshot;
 
 use super::batch::{Batch, CommandResponse, SubmittedBatch};
 use super::entry::{self, ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
+use super::pacer::Pace;
 use crate::replicas::ReceivePermit;
 
-/// Maximum number of entries in flight. Two are enough to keep both the disk and the apply thread
-/// busy.
+/// A large entry ignores the pacer while fewer entries than this are in flight. Two are enough to keep
+/// both the disk and the apply thread busy.
 const ENTRIES_IN_FLIGHT_MAX: usize = 2;
 /// Once an entry has this many commands, it is proposed without waiting for the previous entry to
 /// be applied. Adding more commands would barely reduce the cost per command.
@@ -73,10 +74,11 @@ impl EntryBuilder {
 
     /// Returns `true` if the entry should be proposed now, given that `pending` entries are already
     /// in flight.
-    pub(crate) fn should_propose(&self, pending: usize) -> bool {
+    pub(crate) fn should_propose(&self, pending: usize, pace: Pace) -> bool {
         let is_large = self.commands >= LARGE_COMMANDS || self.bytes >= LARGE_BYTES;
         match pending {
-            0 => !self.admitted.is_empty(),
+            _ if pace == Pace::Now => !self.is_empty(),
+            0 => !self.can_add_batch(),
             _ => is_large && pending < ENTRIES_IN_FLIGHT_MAX,
         }
     }
@@ -119,12 +121,18 @@ mod tests {
     }
 
     #[test]
-    fn only_large_entries_are_proposed_concurrently() {
-        assert!(!builder(0, 0).should_propose(0));
-        assert!(builder(1, 1).should_propose(0));
-        assert!(!builder(LARGE_COMMANDS - 1, 1).should_propose(1));
-        assert!(builder(LARGE_COMMANDS, 1).should_propose(1));
-        assert!(builder(1, LARGE_BYTES).should_propose(1));
-        assert!(!builder(LARGE_COMMANDS, 1).should_propose(ENTRIES_IN_FLIGHT_MAX));
+    fn only_large_entries_ignore_the_pacer() {
+        let wait = Pace::Wait {
+            until: None,
+            commands: None,
+        };
+        assert!(!builder(0, 0).should_propose(0, Pace::Now));
+        assert!(builder(1, 1).should_propose(5, Pace::Now));
+        assert!(!builder(1, 1).should_propose(0, wait));
+        assert!(builder(1, ENTRY_BYTES_MAX).should_propose(0, wait));
+        assert!(!builder(LARGE_COMMANDS - 1, 1).should_propose(1, wait));
+        assert!(builder(LARGE_COMMANDS, 1).should_propose(1, wait));
+        assert!(builder(1, LARGE_BYTES).should_propose(1, wait));
+        assert!(!builder(LARGE_COMMANDS, 1).should_propose(ENTRIES_IN_FLIGHT_MAX, wait));
     }
 }

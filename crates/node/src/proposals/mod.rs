@@ -6,15 +6,17 @@
 //! ```
 
 pub(crate) mod batch;
+mod delays;
 pub(crate) mod entry;
 mod entry_builder;
 pub mod leader;
-pub(crate) mod linger;
 mod meta;
+pub(crate) mod pacer;
 mod pause;
 mod proposer;
 
 pub use self::batch::SubmitError;
+pub use self::delays::Delays;
 pub use self::leader::{Client, LeaderClient, PeekQuery};
 pub use self::meta::MetaHandle;
 pub use self::pause::{Pause, ProposalGate};

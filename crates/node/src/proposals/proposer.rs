@@ -4,8 +4,8 @@
 //! is in flight are collected into the next entry, so entries grow as the load increases.
 //!
 //! The cost of an entry barely depends on its size, because most of it comes from the disk syncs
-//! and thread wakeups on each of the three nodes. For that reason, we only propose a second entry
-//! while the first is in flight if the second entry is large.
+//! and thread wakeups on each of the three nodes. For that reason, entries only overlap if they are
+//! large, or if the [`Pacer`] finds that they mostly wait for the wire.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -22,8 +22,9 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, timeout};
 
 use super::batch::{Batch, CommandResponse, SubmitError, SubmittedBatch};
+use super::delays::Delays;
 use super::entry_builder::{AdmittedBatch, EntryBuilder, is_large};
-use super::linger::Linger;
+use super::pacer::{Pace, Pacer};
 use super::pause::{InFlight, ProposalGate};
 use crate::metrics::NodeMetrics;
 use crate::replicas::{Arrivals, LoadMeter, Outcomes, ReadinessIndex};
@@ -99,6 +100,8 @@ pub(crate) struct Proposer {
     readiness: ReadinessIndex,
     load: LoadMeter,
     log_clock: LogClock,
+    delays: Delays,
+    pacer: Pacer,
     metrics: Arc<NodeMetrics>,
     gate: ProposalGate,
     submissions: mpsc::Receiver<Submission>,
@@ -140,6 +143,7 @@ impl Proposer {
         arrivals: Arrivals,
         load: LoadMeter,
         log_clock: LogClock,
+        delays: Delays,
         metrics: Arc<NodeMetrics>,
     ) -> (Proposer, ProposerHandle) {
         let (sender, submissions) = mpsc::channel(BATCHES_MAX);
@@ -150,6 +154,8 @@ impl Proposer {
             readiness,
             load,
             log_clock,
+            delays,
+            pacer: Pacer::for_proposer(Instant::now()),
             metrics,
             submissions,
             bulk: VecDeque::new(),
@@ -170,41 +176,43 @@ impl Proposer {
         self.log_clock.wait_until_known().await;
         let mut pending = FuturesUnordered::new();
         let mut builder = EntryBuilder::default();
-        let mut linger = Linger::for_proposer();
         let (gate, mut is_paused) = (self.gate.clone(), false);
+        let mut pace = Pace::Now;
         loop {
-            self.load
-                .set_busy(!pending.is_empty() || !builder.is_empty());
-            let waits = pending.is_empty() && !builder.is_empty() && !is_paused;
+            // Time in which commands wait although nothing is in flight counts as load.
+            let lingers_since = (pending.is_empty() && !builder.is_empty()).then(Instant::now);
             tokio::select! {
                 biased;
                 Some((entry, result)) = pending.next() => {
-                    let entry: PendingEntry = entry;
-                    let commands = entry.admitted.iter().map(|batch| batch.responses.len());
-                    linger.record_round(commands.sum(), builder.commands(), entry.proposed_at);
+                    self.record_round(&entry, &result, builder.commands());
                     self.finish(entry, result);
                 }
                 submission = self.submissions.recv(), if self.can_add_batch(&builder) => {
                     let Some(submission) = submission else { return };
                     self.enqueue(submission, &mut builder);
                 }
-                () = linger.expired(), if waits => {}
+                () = pace.elapsed(), if !builder.is_empty() && !is_paused => {}
                 () = gate.pause_ended(), if is_paused => is_paused = false,
+            }
+            if let Some(since) = lingers_since {
+                self.load.add_busy(since.elapsed());
             }
             while self.can_add_batch(&builder)
                 && let Ok(submission) = self.submissions.try_recv()
             {
                 self.enqueue(submission, &mut builder);
             }
-            let may_wait = pending.is_empty() && builder.can_add_batch();
-            if may_wait && linger.target(builder.commands()).is_some() {
-                continue;
-            }
-            while builder.should_propose(pending.len()) {
+            loop {
+                let now = Instant::now();
+                pace = self.pacer.pace(pending.len(), builder.commands(), now);
+                if !builder.should_propose(pending.len(), pace) {
+                    break;
+                }
                 let Some(in_flight) = gate.try_enter() else {
                     is_paused = true;
                     break;
                 };
+                self.pacer.record_submission(now);
                 pending.push(self.propose(std::mem::take(&mut builder), in_flight));
                 while builder.can_add_batch()
                     && let Some(submission) = self.bulk.pop_front()
@@ -213,6 +221,26 @@ impl Proposer {
                 }
             }
         }
+    }
+
+    fn record_round(
+        &mut self,
+        entry: &PendingEntry,
+        result: &Result<Outcomes, ProposeError>,
+        waiting: usize,
+    ) {
+        let now = Instant::now();
+        let took = now - entry.proposed_at;
+        if result.is_ok() {
+            let wire = self.delays.wire_to_quorum(self.group.id());
+            // An early entry adds no sync if other groups keep the disk busy anyway.
+            let sync = (self.group.shares_syncs()).then(|| self.group.shortest_sync());
+            self.pacer
+                .record_round(took, wire + sync.unwrap_or_default());
+            self.load.add_busy(took.saturating_sub(wire));
+        }
+        let completed: usize = entry.admitted.iter().map(|it| it.responses.len()).sum();
+        self.pacer.record_response(completed + waiting, took, now);
     }
 
     fn can_add_batch(&self, builder: &EntryBuilder) -> bool {

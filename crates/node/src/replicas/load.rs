@@ -10,7 +10,6 @@ use squorum_proto::cluster::ShardLoad;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::{Entry, FanOutBatch, Partition};
 use squorum_types::{PartitionId, ShardId};
-use tokio::time::Instant;
 
 /// Maximum number of partitions in a sample. A busy partition is almost certain to be among the
 /// first that receive a message.
@@ -24,21 +23,14 @@ pub(crate) struct LoadMeter(Arc<Shared>);
 #[derive(Debug, Default)]
 struct Shared {
     is_on: AtomicBool,
-    is_busy: AtomicBool,
-    measuring: Mutex<Measuring>,
+    sample: Mutex<LoadSample>,
     report: Mutex<Option<ShardLoad>>,
-}
-
-#[derive(Debug, Default)]
-struct Measuring {
-    sample: LoadSample,
-    busy_since: Option<Instant>,
 }
 
 /// The work of a shard's leader since the previous sample.
 #[derive(Debug, Default)]
 pub(crate) struct LoadSample {
-    /// Time in which commands were in flight or waiting to be proposed.
+    /// Time in which commands were waiting to be proposed, or were in flight but not on the wire.
     pub(crate) busy: Duration,
     pub(crate) entries: u64,
     pub(crate) commands: u64,
@@ -54,13 +46,9 @@ pub(crate) struct Inflow {
 }
 
 impl LoadMeter {
-    /// Records whether the proposer has work. Only the proposer may call this.
-    pub(crate) fn set_busy(&self, is_busy: bool) {
-        let shared = &*self.0;
-        if shared.is_on.load(Ordering::Relaxed)
-            && shared.is_busy.swap(is_busy, Ordering::Relaxed) != is_busy
-        {
-            shared.measuring.lock().restart_clock(is_busy);
+    pub(crate) fn add_busy(&self, time: Duration) {
+        if self.0.is_on.load(Ordering::Relaxed) {
+            self.0.sample.lock().busy += time;
         }
     }
 
@@ -69,7 +57,7 @@ impl LoadMeter {
         if !self.0.is_on.load(Ordering::Relaxed) {
             return;
         }
-        let sample = &mut self.0.measuring.lock().sample;
+        let sample = &mut *self.0.sample.lock();
         sample.entries += 1;
         for command in entry.batches.iter().flat_map(|batch| &batch.commands) {
             sample.commands += 1;
@@ -80,10 +68,7 @@ impl LoadMeter {
     /// Returns the measurements since the previous call.
     pub(crate) fn take_sample(&self) -> LoadSample {
         self.0.is_on.store(true, Ordering::Relaxed);
-        let mut measuring = self.0.measuring.lock();
-        let is_busy = measuring.busy_since.is_some();
-        measuring.restart_clock(is_busy);
-        std::mem::take(&mut measuring.sample)
+        std::mem::take(&mut self.0.sample.lock())
     }
 
     /// Returns the latest report for gossip, if there is one.
@@ -93,15 +78,6 @@ impl LoadMeter {
 
     pub(crate) fn set_report(&self, report: ShardLoad) {
         *self.0.report.lock() = Some(report);
-    }
-}
-
-impl Measuring {
-    fn restart_clock(&mut self, is_busy: bool) {
-        let now = Instant::now();
-        if let Some(since) = std::mem::replace(&mut self.busy_since, is_busy.then_some(now)) {
-            self.sample.busy += now - since;
-        }
     }
 }
 

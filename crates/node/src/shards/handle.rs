@@ -2,6 +2,7 @@
 
 use std::ops::Deref;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use squorum_types::ShardId;
 
@@ -19,6 +20,8 @@ pub struct ShardHandle {
     /// and would hold up other operations if it shared their session.
     pub(crate) publish_session: SessionHandle,
     pub(crate) sends: PendingSends,
+    /// Whether sends currently go to a partition with a nearer leader instead.
+    pub(crate) is_bypassed: AtomicBool,
 }
 
 impl ShardHandle {
@@ -26,9 +29,10 @@ impl ShardHandle {
     pub(super) fn start(id: ShardId, context: &ShardContext) -> ShardHandle {
         let link = Arc::new(Link::new(id, context.clone()));
         let route = Route::new(Arc::clone(&link));
-        let start_session = || {
+        let start_session = |waits_for_transfers| {
             let (entropy, fence) = (Arc::clone(&context.entropy), context.fence.clone());
-            let (run, session) = GatewaySession::new(route.clone(), entropy, fence);
+            let (mut run, session) = GatewaySession::new(route.clone(), entropy, fence);
+            run.waits_for_transfers = waits_for_transfers;
             tokio::spawn(run.run(context.shutdown.clone()));
             session
         };
@@ -42,8 +46,9 @@ impl ShardHandle {
             }
         });
         ShardHandle {
-            session: start_session(),
-            publish_session: start_session(),
+            session: start_session(false),
+            publish_session: start_session(true),
+            is_bypassed: AtomicBool::new(false),
             sends: PendingSends::default(),
             link,
         }

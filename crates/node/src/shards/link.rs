@@ -97,7 +97,7 @@ impl Link {
 
     /// Returns the last known leader and term. Without a current replica, the leader is unknown
     /// until [`search_leader`](Self::search_leader) is called.
-    pub(crate) fn leadership(&self) -> Leadership {
+    pub fn leadership(&self) -> Leadership {
         let local = self.with_current(|replica| replica.group.leadership());
         local.unwrap_or_else(|| self.hint.get())
     }
@@ -165,6 +165,12 @@ impl Link {
             is_alive
         });
         has_leader && self.is_available()
+    }
+
+    /// Returns the wire time to the leader, which is zero if that is this node or is unknown.
+    pub(crate) fn wire_to_leader(&self) -> Duration {
+        let leader = self.leadership().leader;
+        leader.map_or(Duration::ZERO, |it| self.context.delays.wire(it))
     }
 
     /// Returns `true` if this node is the leader and holds a valid lease.

@@ -6,6 +6,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 /// Once a gateway has this many bytes pending for a shard, its sends are enough to fill whole log
 /// entries. At that point, it gains nothing by sending to the same shard as the other gateways.
 const FULL_BYTES: usize = 1024 * 1024;
+/// A larger send counts as this size. It loads the log writer, which all shards share, so another shard
+/// would not be faster. In the same shard, receives and deletes can overtake it.
+const SEND_BYTES_MAX: usize = 32 * 1024;
 /// Fixed overhead that is counted for each message in addition to its size.
 const MESSAGE_BYTES: usize = 1024;
 
@@ -27,7 +30,7 @@ impl PendingSends {
     }
 
     pub(crate) fn enter(&self, messages: usize, bytes: usize) -> PendingSend<'_> {
-        let bytes = bytes + messages * MESSAGE_BYTES;
+        let bytes = (bytes + messages * MESSAGE_BYTES).min(SEND_BYTES_MAX);
         self.0.fetch_add(bytes, Ordering::Relaxed);
         PendingSend {
             all: &self.0,
@@ -50,7 +53,9 @@ mod tests {
     fn capacity_is_freed_when_a_send_completes() {
         let sends = PendingSends::default();
         let small = sends.enter(1, 1000);
-        let large = sends.enter(1, FULL_BYTES);
+        let mut large = vec![sends.enter(1, FULL_BYTES)];
+        assert!(sends.has_capacity());
+        large.extend((1..FULL_BYTES / SEND_BYTES_MAX).map(|_| sends.enter(1, FULL_BYTES)));
         assert!(!sends.has_capacity());
         drop(large);
         assert!(sends.has_capacity());

@@ -65,6 +65,7 @@ impl Replica {
             arrivals.clone(),
             load.clone(),
             log_clock.clone(),
+            shard.context.delays.clone(),
             Arc::clone(&parts.metrics),
         );
         let replica = Arc::new(Replica {

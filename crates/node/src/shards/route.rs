@@ -22,8 +22,33 @@ const LEASE_WAIT_MAX: Duration = Duration::from_secs(1);
 /// Submits batches to the leader of one shard, whether it is local or remote. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Route {
-    link: Arc<Link>,
+    pub(super) link: Arc<Link>,
 }
+
+/// A batch, and what is known about the attempts to submit it.
+pub(crate) struct Submission {
+    batch: Batch,
+    deadline: Instant,
+    started_at: Instant,
+    pub(crate) is_first_attempt: bool,
+    /// Whether an attempt that has failed may nevertheless have been applied.
+    pub(crate) may_be_applied: bool,
+}
+
+impl Submission {
+    pub(crate) fn new(batch: Batch, deadline: Instant) -> Submission {
+        Submission {
+            batch,
+            deadline,
+            started_at: Instant::now(),
+            is_first_attempt: true,
+            may_be_applied: false,
+        }
+    }
+}
+
+/// The final result of a batch.
+pub(crate) type BatchResult = Result<Vec<CommandResponse>, RouteError>;
 
 /// The reason that a batch was abandoned. Its commands may have been applied already, or may still
 /// be applied later.
@@ -71,57 +96,51 @@ impl Route {
         Instant::now() + self.link.context.view.limits().request()
     }
 
-    /// Submits a batch to the leader, retrying until it is applied or the deadline passes.
-    ///
-    /// Returns the responses together with a flag. The flag is `true` if we can be sure that no
-    /// earlier attempt to submit the batch was applied.
-    pub(crate) async fn submit(
-        &self,
-        mut batch: Batch,
-        deadline: Instant,
-    ) -> Result<(Vec<CommandResponse>, bool), RouteError> {
+    /// Makes one attempt to submit a batch to the leader. Returns `None`, after a pause, if the caller
+    /// should make another.
+    pub(crate) async fn attempt(&self, submission: &mut Submission) -> Option<BatchResult> {
         let (metrics, group) = (self.metrics(), self.group_id());
-        let (mut may_be_applied, started_at) = (false, Instant::now());
-        loop {
-            let (tried, tried_at) = (self.link.leadership(), Instant::now());
-            let error = match self.submit_once(&batch, deadline).await {
-                Ok(responses) => {
-                    self.link.unanswered.clear();
-                    return Ok((responses, !may_be_applied));
-                }
-                Err(SubmitError::Stopped) => return Err(RouteError::Stopped),
-                Err(error) => error,
-            };
-            self.link.record_failure(tried, tried_at);
-            if error == SubmitError::OutcomeUnknown {
-                may_be_applied = true;
-                // The receives in this batch may already have been applied. The leader normally
-                // skips a receive if its partition is empty, but it must not skip these, because we
-                // have to propose them again to get their recorded outcomes.
-                batch.fresh_receives.clear();
+        let (batch, deadline) = (&mut submission.batch, submission.deadline);
+        let (tried, tried_at) = (self.link.leadership(), Instant::now());
+        let error = match self.submit_once(batch, deadline).await {
+            Ok(responses) => {
+                self.link.unanswered.clear();
+                return Some(Ok(responses));
             }
-            if started_at.elapsed() >= LEASE_WAIT_MAX {
-                batch.fresh_receives.clear();
-            }
-            if let Some(error) = self.lack_of_majority() {
-                metrics.batches_abandoned.increment();
-                return Err(error);
-            }
-            if Instant::now() + RETRY_PAUSE >= deadline {
-                tracing::warn!(%group, %error, "could not submit commands to the shard leader before the timeout");
-                metrics.batches_abandoned.increment();
-                return Err(RouteError::NoLeader);
-            }
-            tracing::debug!(%group, %error, "resubmitting commands");
-            let resubmitted = match error {
-                SubmitError::OutcomeUnknown => &metrics.batches_resubmitted_unknown,
-                _ => &metrics.batches_resubmitted_not_leader,
-            };
-            resubmitted.increment();
-            self.link.search_leader();
-            let watch = self.link.watch_leadership();
-            let _ = tokio::time::timeout(RETRY_PAUSE, new_leader(watch, tried)).await;
+            Err(SubmitError::Stopped) => return Some(Err(RouteError::Stopped)),
+            Err(error) => error,
+        };
+        submission.is_first_attempt = false;
+        self.link.record_failure(tried, tried_at);
+        if error == SubmitError::OutcomeUnknown {
+            submission.may_be_applied = true;
+            // The receives in this batch may already have been applied. The leader normally skips a
+            // receive if its partition is empty, but it must not skip these, because we have to
+            // propose them again to get their recorded outcomes.
+            batch.fresh_receives.clear();
         }
+        if submission.started_at.elapsed() >= LEASE_WAIT_MAX {
+            batch.fresh_receives.clear();
+        }
+        if let Some(error) = self.lack_of_majority() {
+            metrics.batches_abandoned.increment();
+            return Some(Err(error));
+        }
+        if Instant::now() + RETRY_PAUSE >= deadline {
+            tracing::warn!(%group, %error, "could not submit commands to the shard leader before the timeout");
+            metrics.batches_abandoned.increment();
+            return Some(Err(RouteError::NoLeader));
+        }
+        tracing::debug!(%group, %error, "resubmitting commands");
+        let resubmitted = match error {
+            SubmitError::OutcomeUnknown => &metrics.batches_resubmitted_unknown,
+            _ => &metrics.batches_resubmitted_not_leader,
+        };
+        resubmitted.increment();
+        self.link.search_leader();
+        let watch = self.link.watch_leadership();
+        let _ = tokio::time::timeout(RETRY_PAUSE, new_leader(watch, tried)).await;
+        None
     }
 
     fn lack_of_majority(&self) -> Option<RouteError> {

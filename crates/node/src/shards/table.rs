@@ -8,10 +8,10 @@ use squorum_types::service::ServiceError;
 use squorum_types::{Entropy, Feature, ShardId};
 use tokio::sync::{Mutex, MutexGuard, watch};
 
-use super::{Replica, ShardHandle};
+use super::{Pacing, Replica, ShardHandle};
 use crate::error::unavailable;
 use crate::metrics::NodeMetrics;
-use crate::proposals::LeaderClient;
+use crate::proposals::{Delays, LeaderClient};
 use crate::restore_fence::RestoreFence;
 
 /// The parts of the node that every shard handle uses.
@@ -20,6 +20,7 @@ pub(crate) struct ShardContext {
     pub(crate) membership: MembershipWatch,
     pub(crate) view: ClusterView,
     pub(crate) leaders: LeaderClient,
+    pub(crate) delays: Delays,
     pub(crate) entropy: Arc<dyn Entropy>,
     pub(crate) fence: RestoreFence,
     pub(crate) metrics: Arc<NodeMetrics>,
@@ -59,6 +60,10 @@ impl Shards {
 
     pub(crate) fn membership(&self) -> Arc<ClusterMembership> {
         self.0.context.membership.get()
+    }
+
+    pub fn delays(&self) -> &Delays {
+        &self.0.context.delays
     }
 
     /// Returns the number of shards, including those that are not open yet.
@@ -103,6 +108,13 @@ impl Shards {
     pub fn replicas(&self) -> Vec<Arc<Replica>> {
         let handles = self.0.handles.iter().filter_map(OnceLock::get);
         handles.filter_map(|shard| shard.replica()).collect()
+    }
+
+    /// Returns the pacing of this node's session with each shard that it has submitted a batch to.
+    pub fn pacing(&self) -> Vec<(ShardId, Pacing)> {
+        let handles = self.0.handles.iter().filter_map(OnceLock::get);
+        let all = handles.map(|it| (it.id, it.session.pacing()));
+        all.filter(|(_, it)| !it.round.is_zero()).collect()
     }
 
     /// Waits until no replica is being stopped or deleted, and prevents both until the guard is

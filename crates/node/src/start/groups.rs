@@ -15,7 +15,7 @@ use tokio::time::Instant;
 
 use super::initial_records::InitialRecords;
 use crate::error::{NodeError, unexpected_outcome};
-use crate::proposals::{LeaderClient, MetaHandle};
+use crate::proposals::{Delays, LeaderClient, MetaHandle};
 use crate::replicas::GroupParts;
 use crate::shards::{ShardContext, Shards};
 use crate::workers::{free_space_before_start, start_replica};
@@ -60,6 +60,7 @@ pub(super) async fn start_groups(
         membership: parts.membership.watch(),
         view: parts.view.clone(),
         leaders: leaders.clone(),
+        delays: Delays::new(leaders.peers.clone(), parts.membership.watch()),
         entropy: Arc::clone(&parts.entropy),
         fence: parts.fence.clone(),
         metrics: Arc::clone(&parts.metrics),

@@ -1,7 +1,8 @@
-//! Tests that a shard's clock catches up with real time after the shard has been idle.
+//! Tests that a shard's clock and sessions recover after the shard has been idle.
 
 use std::time::Duration;
 
+use futures::future::join_all;
 use squorum_types::service::SendEntry;
 
 use crate::cluster::{Client, Cluster, NODES, block_on, entry};
@@ -52,4 +53,40 @@ fn delays_elapse_while_all_nodes_are_down() {
     cluster.restart_all();
     let client = Client(cluster.node(0));
     assert_eq!(block_on(client.drain(&queue, 1)), ["delayed"]);
+}
+
+#[test]
+fn concurrent_batches_reopen_an_expired_session() {
+    let cluster = Cluster::start();
+    let clients = Vec::from_iter((0..NODES).map(|index| Client(cluster.node(index))));
+    let large = "x".repeat(100_000);
+    block_on(async {
+        let queue = clients[0].create("orders.fifo").await;
+        for round in 0..4 {
+            cluster.advance_time(Duration::from_secs(2 * 3_600));
+            for (node, client) in clients.iter().enumerate() {
+                // The small send gets a batch of its own, which can overtake that of the others.
+                let bodies = [large.as_str(), "small", large.as_str()];
+                let sends = bodies.iter().enumerate().map(|(number, body)| {
+                    let entry = SendEntry {
+                        deduplication_id: format!("{round}-{node}-{number}"),
+                        ..entry("group", body)
+                    };
+                    client.send_all(&queue, vec![entry])
+                });
+                for sent in join_all(sends).await {
+                    assert!(sent.unwrap()[0].is_ok());
+                }
+            }
+        }
+    });
+    let reopened = |index| {
+        cluster
+            .node(index)
+            .observer
+            .observe()
+            .commands
+            .sessions_reopened
+    };
+    assert!((0..NODES).map(reopened).sum::<u64>() > 0);
 }

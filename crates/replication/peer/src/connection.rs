@@ -1,11 +1,13 @@
 use std::fmt;
 use std::sync::Arc;
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use http::{Request, Response};
 use squorum_types::NodeId;
+use tokio::time::Instant;
 use tonic::body::Body;
 use tower::Service;
 
@@ -66,6 +68,11 @@ impl Connection {
     /// It will not be used for new requests.
     pub fn failed(&self, generation: u64) {
         self.link.failed(generation);
+    }
+
+    /// See [`Peers::wire`](crate::Peers::wire).
+    pub fn wire(&self) -> Duration {
+        self.link.wire.get(Instant::now().into_std())
     }
 
     fn handshake(&self) -> Handshake {

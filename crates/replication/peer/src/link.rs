@@ -22,6 +22,7 @@ use hyper::client::conn::http2::{Builder, SendRequest};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use parking_lot::Mutex;
 use squorum_types::TimeLimits;
+use squorum_types::measure::RecentMinimum;
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout_at};
@@ -90,6 +91,8 @@ pub(crate) struct Link {
     /// Every call in progress holds a clone of this value until its response has been read.
     calls: Arc<()>,
     settings: Arc<LinkSettings>,
+    /// The time until the response headers arrive. All links to a peer share it.
+    pub(crate) wire: Arc<RecentMinimum>,
 }
 
 struct State {
@@ -116,6 +119,7 @@ impl Link {
         dialer: Arc<dyn Dialer>,
         runtime: Handle,
         settings: Arc<LinkSettings>,
+        wire: Arc<RecentMinimum>,
     ) -> Link {
         Link {
             lane,
@@ -131,6 +135,7 @@ impl Link {
             }),
             calls: Arc::default(),
             settings,
+            wire,
             requests: Semaphore::new(REQUESTS_MAX),
         }
     }
@@ -190,7 +195,9 @@ impl Link {
         }
     }
 
-    fn on_response(&self) {
+    fn on_response(&self, sent_at: Instant) {
+        let now = Instant::now();
+        self.wire.record(now - sent_at, now.into_std());
         let mut state = self.state.lock();
         state.backoff = BACKOFF_MIN;
         state.not_before = None;
@@ -210,9 +217,10 @@ impl Link {
         // unsent request back to us, and we retry once.
         for _ in 0..2 {
             let (generation, mut sender) = self.open().await?;
+            let sent_at = Instant::now();
             match sender.try_send_request(request).await {
                 Ok(response) => {
-                    self.on_response();
+                    self.on_response(sent_at);
                     return Ok(response.map(|body| ResponseBody::new(body, call)));
                 }
                 Err(mut error) => match error.take_message() {

@@ -2,10 +2,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use parking_lot::Mutex;
+use squorum_types::measure::RecentMinimum;
 use squorum_types::{NodeId, TimeLimits};
 use tokio::runtime::Handle;
+use tokio::time::Instant;
 
 use crate::connection::Connection;
 use crate::dialer::Dialer;
@@ -46,6 +49,7 @@ struct Peer {
     address: String,
     /// One link per lane, in the order of [`LANES`].
     links: [Arc<Link>; LANES.len()],
+    wire: Arc<RecentMinimum>,
 }
 
 /// This node's identity, along with the state needed to verify the identities of its peers.
@@ -194,9 +198,13 @@ impl Peers {
     /// the address is unchanged.
     pub fn set_address(&self, node: NodeId, address: String) {
         let mut address_book = self.inner.address_book.lock();
-        let peer = address_book.entry(node).or_insert_with(|| Peer {
-            address: address.clone(),
-            links: LANES.map(|lane| Arc::new(self.link(&address, lane))),
+        let peer = address_book.entry(node).or_insert_with(|| {
+            let wire = Arc::default();
+            Peer {
+                address: address.clone(),
+                links: LANES.map(|lane| Arc::new(self.link(&address, lane, Arc::clone(&wire)))),
+                wire,
+            }
         });
         for link in &peer.links {
             link.set_address(&address);
@@ -215,6 +223,14 @@ impl Peers {
     pub fn address(&self, node: NodeId) -> Option<String> {
         let address_book = self.inner.address_book.lock();
         address_book.get(&node).map(|peer| peer.address.clone())
+    }
+
+    /// Returns the *wire time* to `node`, which is the shortest time in which it has responded to any
+    /// call in the last minute. It is zero if there was no such call, and for this node itself.
+    pub fn wire(&self, node: NodeId) -> Duration {
+        let (address_book, now) = (self.inner.address_book.lock(), Instant::now().into_std());
+        let peer = address_book.get(&node).filter(|_| node != self.node());
+        peer.map_or(Duration::ZERO, |it| it.wire.get(now))
     }
 
     /// Returns a connection to `node` on the given lane. The connection follows later changes of
@@ -256,7 +272,11 @@ impl Peers {
     /// Creates a separate connection to `node` at `address`, which closes when it is dropped.
     pub fn connection_at(&self, node: NodeId, address: &str) -> Connection {
         let identity = Arc::clone(&self.inner.identity);
-        let link = self.link(address, Lane::Request);
+        let address_book = self.inner.address_book.lock();
+        // Another address may belong to a much nearer node, whose refusal would count as a response.
+        let known = address_book.get(&node).filter(|it| it.address == address);
+        let wire = known.map(|it| Arc::clone(&it.wire));
+        let link = self.link(address, Lane::Request, wire.unwrap_or_default());
         Connection::new(Arc::new(link), identity, Some(node))
     }
 
@@ -264,7 +284,8 @@ impl Peers {
     /// The connection can only call services that are open to non-members.
     pub fn connection_to(&self, address: &str) -> Connection {
         let identity = Arc::clone(&self.inner.identity);
-        Connection::new(Arc::new(self.link(address, Lane::Control)), identity, None)
+        let link = self.link(address, Lane::Control, Arc::default());
+        Connection::new(Arc::new(link), identity, None)
     }
 
     pub(crate) fn runtime(&self) -> &Handle {
@@ -275,10 +296,10 @@ impl Peers {
         &self.inner.identity
     }
 
-    fn link(&self, address: &str, lane: Lane) -> Link {
+    fn link(&self, address: &str, lane: Lane, wire: Arc<RecentMinimum>) -> Link {
         let dialer = Arc::clone(&self.inner.dialer);
         let (runtime, settings) = (self.inner.runtime.clone(), Arc::clone(&self.inner.settings));
-        Link::new(address.to_owned(), lane, dialer, runtime, settings)
+        Link::new(address.to_owned(), lane, dialer, runtime, settings, wire)
     }
 }
 

@@ -215,8 +215,15 @@ impl Session {
         self.unsaved = unsaved
             .filter(|outcome| !self.is_acknowledged(outcome.number))
             .collect();
-        let known = self.row_of.keys().copied();
-        let acknowledged_numbers: Vec<u64> = known
+        // Visit only what can have changed, because the window may hold thousands of outcomes.
+        let ranges = ranges.iter().filter(|it| it.first <= it.last);
+        let in_ranges = ranges.flat_map(|it| self.row_of.range(it.first..=it.last));
+        let candidates = self
+            .row_of
+            .range(..self.acknowledged_below)
+            .chain(in_ranges);
+        let acknowledged_numbers: Vec<u64> = candidates
+            .map(|(number, _)| *number)
             .filter(|number| self.is_acknowledged(*number))
             .collect();
         for number in acknowledged_numbers {

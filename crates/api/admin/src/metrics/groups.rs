@@ -3,12 +3,14 @@
 use std::fmt;
 
 use squorum_management::{GroupObservation, Observation};
+use squorum_types::GroupId;
 
 use super::encoder::MetricsEncoder;
 
 pub(super) fn write(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
     members(encoder, node)?;
     fitness(encoder, node)?;
+    pacing(encoder, node)?;
     let groups = &node.groups;
     encoder.gauges(
         "squorum_group_has_leader",
@@ -93,6 +95,29 @@ fn members(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result 
         "squorum_cut_off",
         "1 if this node cannot reach a majority of the metadata group's voters, otherwise 0",
         u64::from(node.members.cut_off),
+    )
+}
+
+fn pacing(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
+    let wires = node.wires.iter();
+    encoder.gauges(
+        "squorum_peer_wire_seconds",
+        "Shortest time in which the member has responded to this node in the last minute",
+        wires.map(|(peer, wire)| ([("peer", peer.to_string())], wire.as_secs_f64())),
+    )?;
+    let sessions = node.pacing.iter();
+    let sessions = sessions.map(|(id, it)| ([("group", GroupId::for_shard(*id).to_string())], it));
+    encoder.gauges(
+        "squorum_session_round_seconds",
+        "Average time that the shard takes to commit a batch from this node",
+        sessions
+            .clone()
+            .map(|(labels, it)| (labels, it.round.as_secs_f64())),
+    )?;
+    encoder.gauges(
+        "squorum_session_gap_seconds",
+        "Time that this node leaves between batches to the shard, which grows with the load",
+        sessions.map(|(labels, it)| (labels, it.gap.as_secs_f64())),
     )
 }
 

@@ -37,6 +37,8 @@ fn observation() -> Observation {
     };
     Observation {
         max_round_trip: std::time::Duration::from_millis(100),
+        wires: vec![(NodeId(0xb2), Duration::from_millis(10))],
+        pacing: vec![(squorum_types::ShardId(0), Default::default())],
         fitness: squorum_node::Fitness {
             cut_members: [NodeId(2)].into(),
             ..Default::default()

@@ -21,10 +21,12 @@ mod trust;
 mod turns;
 mod waiting;
 
+use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures::future::join_all;
 use squorum_proto::queue::Receive;
 use squorum_types::service::{Delivery, QueueInfo, ReceiveRequest, ServiceError};
 use squorum_types::{DeduplicationHash, PartitionId};
@@ -171,9 +173,10 @@ impl Gateway {
             return Ok(None);
         }
         let mut replayed: Option<Delivery> = None;
-        for partition in self.available_partitions(queue) {
-            let found = self.receive_from(queue, partition, params, true).await?;
-            match (&mut replayed, found) {
+        let partitions = self.available_partitions(queue).into_iter();
+        let replays = partitions.map(|it| self.receive_from(queue, it, params, true));
+        for found in join_all(replays).await {
+            match (&mut replayed, found?) {
                 (Some(replayed), Some(more)) => replayed.join(more),
                 (_, None) => {}
                 (none, first) => *none = first,
@@ -205,21 +208,37 @@ impl Gateway {
             {
                 return Ok(delivery);
             }
-            if let Some(delivery) = self.wait(queue, partitions, params, query_at).await? {
+            if let Some(delivery) = self
+                .wait(queue, partitions, params, query_at, pending())
+                .await?
+            {
                 return Ok(delivery);
             }
         }
         let candidates = self.partitions_to_query(queue, partitions);
+        let mut empty = Vec::new();
+        if self.are_distant_and_seem_empty(queue, &candidates) {
+            // The poll stays registered while the leaders respond, so that a send can take it along.
+            let answered = async { empty = self.find_empty(queue, &candidates).await };
+            let waiting = self.wait(queue, partitions, params, self.request_deadline(), answered);
+            if let Some(delivery) = Box::pin(waiting).await? {
+                return Ok(delivery);
+            }
+        }
         if let Some(delivery) = self
-            .try_partitions(queue, &candidates, params, false)
+            .try_unless_empty(queue, &candidates, &empty, params, false)
             .await?
         {
             if query_at.is_some() {
-                self.dispatch.readiness_trust.record_miss(Instant::now());
+                let trust = &self.dispatch.readiness_trust;
+                trust.record_miss(self.age_of(&delivery), Instant::now());
             }
             return Ok(delivery);
         }
-        if let Some(delivery) = self.wait(queue, partitions, params, deadline).await? {
+        if let Some(delivery) = self
+            .wait(queue, partitions, params, deadline, pending())
+            .await?
+        {
             return Ok(delivery);
         }
         if *self.dispatch.draining.borrow() {

@@ -29,7 +29,7 @@ const CATCH_UP_PAUSE: Duration = Duration::from_millis(1);
 /// not hold up a poll that could be served by another partition.
 const VERIFY_TIMEOUT: Duration = Duration::from_millis(500);
 /// From this round trip on, an additional request to each leader is cheaper than asking them in turn.
-const DISTANCE_MIN: Duration = Duration::from_millis(10);
+const DISTANCE_MIN: Duration = Duration::from_millis(3);
 
 impl Gateway {
     /// Tries each partition in order, and returns the first delivery.
@@ -45,15 +45,29 @@ impl Gateway {
         params: &ReceiveParams,
         wait_for_leader: bool,
     ) -> Result<Option<Delivery>, ServiceError> {
+        let empty = match self.are_distant_and_seem_empty(queue, partitions) {
+            true => Box::pin(self.find_empty(queue, partitions)).await,
+            false => Vec::new(),
+        };
+        self.try_unless_empty(queue, partitions, &empty, params, wait_for_leader)
+            .await
+    }
+
+    /// Like [`try_partitions`](Self::try_partitions), but skips those whose leaders have just reported
+    /// them as `empty`.
+    pub(super) async fn try_unless_empty(
+        &self,
+        queue: &Arc<QueueInfo>,
+        partitions: &[PartitionId],
+        empty: &[PartitionId],
+        params: &ReceiveParams,
+        wait_for_leader: bool,
+    ) -> Result<Option<Delivery>, ServiceError> {
         let Some(params) = &self.apply_in_flight_limit(queue, params)? else {
             return Ok(None);
         };
         let mut tally = Tally::default();
         let (mut leaderless, mut unavailable_shard) = (Vec::new(), false);
-        let empty = match self.are_distant_and_seem_empty(queue, partitions) {
-            true => Box::pin(self.find_empty(queue, partitions)).await,
-            false => Vec::new(),
-        };
         for partition in partitions {
             let shard = self.shard_of(queue, *partition)?;
             if empty.contains(partition) {
@@ -113,7 +127,11 @@ impl Gateway {
 
     /// Asks all leaders at once, and returns the partitions that have no visible messages. Concurrent
     /// receives would also take one round trip, but could take more messages than the client wants.
-    async fn find_empty(&self, queue: &QueueInfo, partitions: &[PartitionId]) -> Vec<PartitionId> {
+    pub(super) async fn find_empty(
+        &self,
+        queue: &QueueInfo,
+        partitions: &[PartitionId],
+    ) -> Vec<PartitionId> {
         let deadline = Instant::now() + self.time_limits().poll();
         let has_leader = |partition: &&PartitionId| {
             let shard = self.shard_of(queue, **partition);
@@ -209,6 +227,7 @@ impl Gateway {
             fresh: Some(partition),
         };
         let shard = self.shard_of(queue, partition)?;
+        shard.readiness(partition).record_attempt(partition);
         match self.execute(queue, partition, terms, build).await {
             Ok((applied, _)) => {
                 shard.record_receive(partition, applied.messages.len());
@@ -252,10 +271,22 @@ impl Gateway {
     ) -> Result<Option<Delivery>, ServiceError> {
         let moved = applied.moved;
         let delivery = self.delivery(queue, partition, params, applied).await?;
+        if let Some(delivery) = delivery.as_ref().filter(|_| queue.partition_count > 1) {
+            let readiness = self.shard_of(queue, partition)?.readiness(partition);
+            readiness.record_age(partition, self.age_of(delivery));
+        }
         if moved {
             Box::pin(self.await_dead_letters(queue, partition)).await;
         }
         Ok(delivery)
+    }
+
+    /// Returns the age of the last message that is delivered for the first time, or zero if there is
+    /// none. The age of any other message says nothing about the backlog.
+    pub(super) fn age_of(&self, delivery: &Delivery) -> Duration {
+        let last = delivery.messages.iter().rfind(|it| it.receive_count == 1);
+        let age_ms = last.map_or(0, |it| self.groups.meta.wall().ms_since(it.sent_at));
+        Duration::from_millis(age_ms)
     }
 }
 

@@ -31,10 +31,12 @@ impl ReadinessTrust {
         is_trusted.then_some(now + INITIAL_WAIT)
     }
 
-    /// Records that the local readiness indexes were out of date, because a leader returned a
-    /// message that they did not show.
-    pub(super) fn record_miss(&self, now: Instant) {
-        *self.missed_at.lock() = Some(now);
+    /// Records that a leader has returned a message of the given age, which the local readiness indexes
+    /// did not show. A young message proves nothing, because followers always learn of it a bit later.
+    pub(super) fn record_miss(&self, age: Duration, now: Instant) {
+        if age >= INITIAL_WAIT {
+            *self.missed_at.lock() = Some(now);
+        }
     }
 }
 
@@ -45,8 +47,9 @@ mod tests {
     #[test]
     fn polls_query_leaders_immediately_after_a_miss() {
         let (trust, now) = (ReadinessTrust::default(), Instant::now());
+        trust.record_miss(INITIAL_WAIT / 2, now);
         assert_eq!(trust.query_at(now), Some(now + INITIAL_WAIT));
-        trust.record_miss(now);
+        trust.record_miss(INITIAL_WAIT, now);
         assert_eq!(trust.query_at(now + DISTRUST_PERIOD / 2), None);
         assert_eq!(
             trust.query_at(now + DISTRUST_PERIOD),

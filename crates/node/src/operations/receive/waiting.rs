@@ -17,8 +17,8 @@ use crate::replicas::Wakeup;
 use crate::requests::{OperationError, Reply};
 use crate::routing;
 
-/// Initial delay before a long poll tries again after it was woken but found no messages. The delay
-/// doubles with each attempt.
+/// Delay before a long poll tries again after it was woken twice but found no messages. The delay
+/// doubles with each further attempt.
 ///
 /// A poll can find no messages because a poll on another node received them first, or because the
 /// queue has reached its in-flight limit.
@@ -31,16 +31,18 @@ const NO_MAJORITY: &str = "this node cannot reach a majority of the cluster";
 impl Gateway {
     /// Waits until a local readiness index shows available messages, then receives them.
     ///
-    /// Returns `None` if the deadline passes or the node starts to shut down.
+    /// Returns `None` if the deadline passes, `interrupt` completes, or the node starts to shut down.
     pub(super) async fn wait(
         &self,
         queue: &Arc<QueueInfo>,
         partitions: &[PartitionId],
         params: &ReceiveParams,
         deadline: Instant,
+        interrupt: impl Future<Output = ()>,
     ) -> Result<Option<Delivery>, ServiceError> {
         let mut draining = self.dispatch.draining.subscribe();
-        let mut pause = BACKOFF_MIN;
+        let mut interrupt = std::pin::pin!(interrupt);
+        let mut pause = Duration::ZERO;
         while Instant::now() < deadline {
             // A receive that accompanies a send may find nothing, which must not use up its attempt ID.
             let receive = params
@@ -50,9 +52,11 @@ impl Gateway {
             let mut waiting = Registration::new(self, queue, partitions, receive)?;
             let queue = &waiting.widened.take().unwrap_or_else(|| Arc::clone(queue));
             let wakeup = tokio::select! {
+                biased;
                 wakeup = tokio::time::timeout_at(deadline, waiting.next_wakeup()) => wakeup,
                 () = self.cluster.view.cut_off() => return Err(unavailable(NO_MAJORITY)),
                 () = stopped(&mut draining) => break,
+                () = &mut interrupt => break,
             };
             let Ok(wakeup) = wakeup else { break };
             drop(waiting);
@@ -70,8 +74,10 @@ impl Gateway {
             if let Some(delivery) = self.receive_with_permit(queue, permit, params).await? {
                 return Ok(Some(delivery));
             }
-            tokio::time::sleep(pause).await;
-            pause = (2 * pause).min(BACKOFF_MAX);
+            if !pause.is_zero() {
+                tokio::time::sleep(pause).await;
+            }
+            pause = (2 * pause).clamp(BACKOFF_MIN, BACKOFF_MAX);
             // We were not listening for permits during the backoff, so check every partition for
             // messages that arrived in the meantime. Keep to this poll's order, because at the
             // in-flight limit most messages are received here.

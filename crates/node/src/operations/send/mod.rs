@@ -1,5 +1,6 @@
 //! Implements `SendMessage` and `SendMessageBatch`.
 
+mod partition;
 mod prepared;
 
 use std::collections::BTreeMap;

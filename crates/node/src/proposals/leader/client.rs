@@ -37,7 +37,7 @@ const TIMEOUT_MIN: Duration = Duration::from_millis(100);
 /// A client for the gateway service of other nodes. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct LeaderClient {
-    peers: Peers,
+    pub(crate) peers: Peers,
 }
 
 impl LeaderClient {

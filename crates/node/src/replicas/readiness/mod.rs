@@ -12,6 +12,7 @@
 mod offers;
 #[cfg(test)]
 mod tests;
+mod wait_time;
 mod waiter;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -24,6 +25,7 @@ use squorum_types::{PartitionId, QueueId, Timestamp};
 use tokio::sync::Notify;
 
 use self::offers::Offers;
+use self::wait_time::WaitTime;
 pub(crate) use self::waiter::{Waiter, Wakeup};
 
 /// The readiness index of one shard. Cheap to clone.
@@ -81,7 +83,10 @@ const WALK_STEP: usize = 1024;
 #[derive(Debug, Default)]
 struct Slot {
     status: PartitionStatus,
+    wait_time: WaitTime,
     waiters: VecDeque<Waiter>,
+    /// Number of polls that have ended since the cancelled waiters were last removed.
+    ended_polls: usize,
     permits: u64,
     offers: Offers,
 }
@@ -140,6 +145,11 @@ impl ReadinessIndex {
             .map(|(partition, status)| (partition, Some(status)));
         // The order matters: if a partition is in both lists, its status from the snapshot wins.
         self.update(emptied.chain(filled).collect(), background_work);
+        // The messages may have waited for any time before the snapshot.
+        let slots = &mut self.shared.inner.lock().partitions;
+        slots
+            .values_mut()
+            .for_each(|it| it.wait_time = WaitTime::default());
     }
 
     /// Changes the stored status of a partition in place.
@@ -214,7 +224,14 @@ impl ReadinessIndex {
     pub(crate) fn remove_closed_waiters(&self, partition: PartitionId) {
         let mut inner = self.shared.inner.lock();
         if let Some(slot) = inner.partitions.get_mut(&partition) {
-            slot.waiters.retain(|waiter| !waiter.wakeups.is_closed());
+            let is_closed = |waiter: &Waiter| waiter.wakeups.is_closed();
+            while slot.waiters.pop_front_if(|it| is_closed(it)).is_some() {}
+            // Waiters behind a live one are removed in bulk, so that a poll takes constant time.
+            slot.ended_polls += 1;
+            if slot.ended_polls * 2 > slot.waiters.len() {
+                slot.waiters.retain(|it| !is_closed(it));
+                slot.ended_polls = 0;
+            }
         }
         inner.remove_if_idle(partition);
     }
@@ -345,6 +362,9 @@ impl Inner {
         let slot = self.partitions.entry(partition).or_default();
         let old = std::mem::replace(&mut slot.status, status);
         slot.offers.wake(partition, status.deliverable);
+        if old.deliverable == 0 && status.deliverable > 0 {
+            slot.wait_time = WaitTime::starting_now();
+        }
         if old.next_due != status.next_due {
             if let Some(due) = old.next_due {
                 self.due.remove(&(due, partition));

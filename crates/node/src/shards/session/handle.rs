@@ -30,16 +30,35 @@ pub(crate) enum Sharing {
     WithNextSend,
 }
 
+/// What the session's [pacer](crate::proposals::pacer) has measured.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Pacing {
+    pub round: Duration,
+    pub gap: Duration,
+    pub(super) wire: Duration,
+}
+
+impl Pacing {
+    pub(crate) fn is_mostly_wire(self) -> bool {
+        2 * self.wire > self.round
+    }
+}
+
 /// A handle for submitting operations to one shard. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct SessionHandle {
     pub(super) requests: PerClass<mpsc::Sender<Request>>,
     pub(super) notifier: Arc<QueueNotifier>,
     pub(super) held: Arc<Mutex<HeldRequests<Request>>>,
+    pub(super) pacing: Arc<Mutex<Pacing>>,
     pub(super) fence: RestoreFence,
 }
 
 impl SessionHandle {
+    pub(crate) fn pacing(&self) -> Pacing {
+        *self.pacing.lock()
+    }
+
     /// Proposes an operation and returns its outcome once it has been applied.
     ///
     /// Dropping the future does not cancel the operation. If the operation is a receive, it is
@@ -155,6 +174,7 @@ mod tests {
             requests,
             notifier: Arc::default(),
             held: Arc::new(Mutex::new(held)),
+            pacing: Arc::default(),
             fence: RestoreFence::default(),
         };
         for _ in 0..3 {

@@ -1,22 +1,23 @@
 //! A gateway's session with a shard. The session assigns sequence numbers to operations and submits
 //! them in batches.
 //!
-//! Requests that arrive while a batch is in flight are collected into the next batch. If the
-//! outcome of a batch is unknown, the session resubmits it to the current leader with the same
-//! sequence numbers until it times out. The shard detects duplicates, so an operation is never
-//! executed twice, even across leader changes.
+//! Requests are collected until the [`Pacer`] lets the next batch leave. If the outcome of a batch is
+//! unknown, the session resubmits it to the current leader with the same sequence numbers until it
+//! times out. The shard detects duplicates, so an operation is never executed twice, even across
+//! leader changes.
 
 mod handle;
 mod held;
 mod notifier;
 mod numbering;
+mod pipeline;
 mod request_queues;
 mod responses;
 
+use std::collections::VecDeque;
 use std::sync::Arc;
+use std::time::Duration;
 
-use futures::StreamExt;
-use futures::stream::FuturesUnordered;
 use parking_lot::Mutex;
 use squorum_cluster::stopped;
 use squorum_proto::gateway::FreshReceive;
@@ -24,27 +25,42 @@ use squorum_types::Entropy;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
-pub use self::handle::SessionHandle;
 pub(crate) use self::handle::Sharing;
+pub use self::handle::{Pacing, SessionHandle};
 use self::held::HeldRequests;
 use self::notifier::QueueNotifier;
-use self::numbering::{NumberedBatch, session_id};
+use self::numbering::{ExpiredBatch, NumberedBatch, session_id};
+use self::pipeline::{Completed, Pipeline, Submit};
 use self::request_queues::{PerClass, RequestClass, request_queues};
-use self::responses::SubmittedBatch;
-use crate::proposals::batch::Batch;
-use crate::proposals::linger::Linger;
-use crate::requests::numbers::SequenceNumbers;
+use crate::proposals::batch::{Batch, CommandResponse};
+use crate::proposals::entry::{ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
+use crate::proposals::pacer::{Pace, Pacer};
+use crate::requests::numbers::{Acknowledgement, SequenceNumbers};
 use crate::requests::request::{PendingRelease, Request};
 use crate::restore_fence::RestoreFence;
-use crate::shards::route::Route;
+use crate::shards::route::{BatchResult, Route, Submission};
 
 /// Maximum number of batches of large messages that may be in flight. Two are enough to keep both
 /// the network and the leader's disk busy.
-///
-/// Ordinary batches are sent one at a time. A large ordinary batch costs barely more than a small
-/// one, so it is more efficient to collect requests until the previous batch has completed.
 const BULK_IN_FLIGHT_MAX: usize = 2;
-const ORDINARY_IN_FLIGHT_MAX: usize = 1;
+/// Limits for all batches in flight. The commands must fit into the session's window on the shard,
+/// along with the outcomes that have not been acknowledged yet.
+const COMMANDS_IN_FLIGHT_MAX: usize = 4096;
+const BYTES_IN_FLIGHT_MAX: usize = 8 << 20;
+
+/// A batch that has been submitted to the leader.
+struct SubmittedBatch {
+    route: Route,
+    numbered: NumberedBatch,
+    acknowledgement: Acknowledgement,
+    submission: Submission,
+}
+
+impl Submit for SubmittedBatch {
+    async fn attempt(&mut self) -> Option<BatchResult> {
+        self.route.attempt(&mut self.submission).await
+    }
+}
 
 /// The task that runs this node's session with one shard. It runs until shutdown or until all of
 /// its handles are dropped.
@@ -53,17 +69,23 @@ pub(crate) struct GatewaySession {
     entropy: Arc<dyn Entropy>,
     fence: RestoreFence,
     requests: PerClass<mpsc::Receiver<Request>>,
-    linger: Linger,
+    pacer: Pacer,
+    pacing: Arc<Mutex<Pacing>>,
+    /// Whether the rounds include the time in which the leader waits for other shards.
+    pub(super) waits_for_transfers: bool,
     notifier: Arc<QueueNotifier>,
-    /// Number of batches in flight for each request class.
-    pending: PerClass<usize>,
+    commands_in_flight: usize,
+    bytes_in_flight: usize,
+    /// The batches that wait for a new session.
+    expired: VecDeque<ExpiredBatch>,
     releases: mpsc::UnboundedReceiver<PendingRelease>,
     release_sender: mpsc::UnboundedSender<PendingRelease>,
     numbers: Arc<Mutex<SequenceNumbers>>,
-    /// Whether the shard has opened the session. Until it has, only one batch may be in flight,
-    /// because a second batch could overtake the one that opens the session.
+    /// Whether the shard has opened the session.
     is_open: bool,
 }
+
+type Pipelines = PerClass<Pipeline<SubmittedBatch>>;
 
 impl GatewaySession {
     pub(crate) fn new(
@@ -74,98 +96,134 @@ impl GatewaySession {
         let (senders, requests) = request_queues();
         let (release_sender, releases) = mpsc::unbounded_channel();
         let numbers = Arc::new(Mutex::new(SequenceNumbers::new(session_id(&*entropy))));
+        let handle = SessionHandle {
+            requests: senders,
+            notifier: Arc::default(),
+            held: Arc::new(Mutex::new(HeldRequests::new(Instant::now()))),
+            pacing: Arc::default(),
+            fence: fence.clone(),
+        };
         let session = GatewaySession {
             route,
             entropy,
-            fence: fence.clone(),
+            fence,
             requests,
-            linger: Linger::for_session(),
-            notifier: Arc::default(),
-            pending: PerClass::default(),
+            pacer: Pacer::for_session(Instant::now()),
+            pacing: Arc::clone(&handle.pacing),
+            waits_for_transfers: false,
+            notifier: Arc::clone(&handle.notifier),
+            commands_in_flight: 0,
+            bytes_in_flight: 0,
+            expired: VecDeque::new(),
             releases,
             release_sender,
             numbers,
             is_open: false,
         };
-        let (requests, notifier) = (senders, Arc::clone(&session.notifier));
-        (
-            session,
-            SessionHandle {
-                requests,
-                notifier,
-                held: Arc::new(Mutex::new(HeldRequests::new(Instant::now()))),
-                fence,
-            },
-        )
+        (session, handle)
     }
 
     pub(crate) async fn run(mut self, mut shutdown: watch::Receiver<bool>) {
-        let mut pending = FuturesUnordered::new();
+        let mut pipelines = Pipelines::default();
         loop {
-            let is_free = self.is_open || pending.is_empty();
-            let is_lingering = self.is_lingering();
-            let ordinary =
-                is_free && !is_lingering && self.pending.ordinary < ORDINARY_IN_FLIGHT_MAX;
-            let bulk = is_free && self.pending.bulk < BULK_IN_FLIGHT_MAX;
+            while self.may_submit()
+                && let Some(expired) = self.expired.pop_front()
+            {
+                let numbered = self.renumber(expired);
+                self.submit(numbered, &mut pipelines);
+            }
+            let is_free = self.may_submit() && self.has_capacity();
+            let pace = self.pace(pipelines.ordinary.len());
+            let ordinary = is_free && pace == Pace::Now && !pipelines.ordinary.is_retrying();
+            let bulk = is_free && pipelines.bulk.len() < BULK_IN_FLIGHT_MAX;
             let numbered = tokio::select! {
                 biased;
-                Some(submitted) = pending.next() => {
-                    let submitted: SubmittedBatch = submitted;
-                    self.record_completion(&submitted);
-                    for again in self.finish(submitted) {
-                        *self.pending.get_mut(again.class) += 1;
-                        pending.push(self.submit(again));
-                    }
-                    continue;
-                }
+                completed = pipelines.ordinary.next() => completed.and_then(|it| {
+                    self.record_round(&it);
+                    self.finish(it)
+                }),
+                completed = pipelines.bulk.next() => completed.and_then(|it| self.finish(it)),
                 Some(release) = self.releases.recv(), if ordinary => {
                     let mut commands = self.opening_commands();
                     commands.extend(self.number_release(release));
-                    self.build_batch(RequestClass::Ordinary, commands)
+                    Some(self.build_batch(RequestClass::Ordinary, commands))
                 }
                 Some(request) = self.requests.ordinary.recv(), if ordinary => {
-                    self.build_batch_from(RequestClass::Ordinary, request)
+                    Some(self.build_batch_from(RequestClass::Ordinary, request))
                 }
                 Some(request) = self.requests.bulk.recv(), if bulk => {
-                    self.build_batch_from(RequestClass::Bulk, request)
+                    Some(self.build_batch_from(RequestClass::Bulk, request))
                 }
-                () = self.notifier.notified(), if is_lingering => continue,
-                () = self.linger.expired(), if is_lingering => continue,
+                () = self.notifier.notified(), if pace != Pace::Now => None,
+                () = pace.elapsed() => None,
                 () = stopped(&mut shutdown) => return,
             };
-            *self.pending.get_mut(numbered.class) += 1;
-            pending.push(self.submit(numbered));
+            if let Some(numbered) = numbered {
+                self.submit(numbered, &mut pipelines);
+            }
         }
     }
 
-    /// Returns `true` if the session should wait for more ordinary requests before it submits a
-    /// batch.
-    fn is_lingering(&mut self) -> bool {
-        let queue = &self.requests.ordinary;
-        self.notifier.set(self.linger.target(queue.len()));
-        // Check again, because a request may have arrived before the notifier was armed.
-        self.linger.target(queue.len()).is_some()
+    /// Returns `false` while the batch that opens the session is in flight. A second batch could
+    /// overtake it, and would then be rejected.
+    fn may_submit(&self) -> bool {
+        self.is_open || self.numbers.lock().is_new()
     }
 
-    fn record_completion(&mut self, submitted: &SubmittedBatch) {
-        let NumberedBatch {
-            class, commands, ..
-        } = &submitted.numbered;
-        *self.pending.get_mut(*class) -= 1;
-        if *class == RequestClass::Ordinary {
-            let waiting = self.requests.ordinary.len();
-            let requests = commands.iter().filter(|it| !it.is_companion).count();
-            self.linger
-                .record_round(requests, waiting, submitted.submitted_at);
+    fn has_capacity(&self) -> bool {
+        self.commands_in_flight + ENTRY_COMMANDS_MAX <= COMMANDS_IN_FLIGHT_MAX
+            && self.bytes_in_flight + ENTRY_BYTES_MAX <= BYTES_IN_FLIGHT_MAX
+    }
+
+    /// Asks the pacer about the next ordinary batch, and arms the notifier if it has to wait.
+    fn pace(&mut self, in_flight: usize) -> Pace {
+        let (queue, now) = (&self.requests.ordinary, Instant::now());
+        let pace = self.pacer.pace(in_flight, queue.len(), now);
+        let target = match pace {
+            Pace::Now => None,
+            Pace::Wait { commands, .. } => commands,
+        };
+        self.notifier.set(target);
+        // A request may have arrived before the notifier was armed.
+        self.notifier.notify_if_reached(queue.len());
+        pace
+    }
+
+    fn record_round(&mut self, completed: &Completed<SubmittedBatch>) {
+        let (batch, took) = (&completed.batch, completed.took);
+        if let Ok(responses) = &completed.result
+            && batch.submission.is_first_attempt
+            && responses.iter().any(CommandResponse::is_applied)
+        {
+            self.measure(took);
         }
+        let commands = batch.numbered.commands.iter();
+        let requests = commands.filter(|it| !it.is_companion).count();
+        let waiting = self.requests.ordinary.len();
+        self.pacer
+            .record_response(requests + waiting, took, Instant::now());
     }
 
-    /// Submits a batch and returns a future for its result. The result also indicates whether we
-    /// can be sure that no earlier attempt was applied.
-    fn submit(
-        &self,
-        numbered: NumberedBatch,
-    ) -> impl Future<Output = SubmittedBatch> + Send + use<> {
+    fn measure(&mut self, took: Duration) {
+        let link = &self.route.link;
+        let delays = &link.context.delays;
+        // The leader's distance from its quorum is assumed to be the same as this node's.
+        let wire = link.wire_to_leader() + delays.wire_to_quorum(link.group_id());
+        let sync = link.replica().map(|it| it.group.shortest_sync());
+        // A batch waits for the sync of its own entry, and for that of the entry ahead of it.
+        self.pacer
+            .record_round(took, wire + 2 * sync.unwrap_or_default());
+        if !self.waits_for_transfers {
+            delays.record_work(took.saturating_sub(wire));
+        }
+        *self.pacing.lock() = Pacing {
+            round: self.pacer.round(),
+            gap: self.pacer.gap(),
+            wire,
+        };
+    }
+
+    fn submit(&mut self, numbered: NumberedBatch, pipelines: &mut Pipelines) {
         let (session, acknowledgement) = {
             let mut numbers = numbered.numbers.lock();
             (numbers.session, numbers.acknowledgement())
@@ -191,15 +249,16 @@ impl GatewaySession {
                 .map(|command| command.command.clone())
                 .collect(),
         };
-        let (route, submitted_at) = (self.route.clone(), Instant::now());
-        async move {
-            let result = route.submit(batch, numbered.deadline).await;
-            SubmittedBatch {
-                numbered,
-                acknowledgement,
-                submitted_at,
-                result,
-            }
+        self.commands_in_flight += numbered.commands.len();
+        self.bytes_in_flight += numbered.bytes();
+        if numbered.class == RequestClass::Ordinary {
+            self.pacer.record_submission(Instant::now());
         }
+        pipelines.get_mut(numbered.class).push(SubmittedBatch {
+            route: self.route.clone(),
+            submission: Submission::new(batch, numbered.deadline),
+            numbered,
+            acknowledgement,
+        });
     }
 }

@@ -6,7 +6,7 @@ use tokio::sync::Notify;
 /// avoids waking the session for every request.
 #[derive(Debug, Default)]
 pub(super) struct QueueNotifier {
-    /// The queue length that the session is waiting for, or 0 if the session is not lingering.
+    /// The queue length that the session is waiting for, or 0 if there is none.
     target: AtomicUsize,
     notified: Notify,
 }

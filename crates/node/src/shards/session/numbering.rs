@@ -13,6 +13,7 @@ use tokio::time::Instant;
 
 use super::GatewaySession;
 use super::request_queues::RequestClass;
+use crate::error::unavailable;
 use crate::proposals::entry::{ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
 use crate::requests::numbers::{OpenNumber, SequenceNumbers};
 use crate::requests::request::{PendingRelease, Reply, Request, RequestOptions};
@@ -32,6 +33,15 @@ pub(super) struct NumberedCommand {
     pub(super) _released: Option<PendingRelease>,
 }
 
+impl NumberedCommand {
+    /// Tells the caller that the command may or may not take effect.
+    pub(super) fn fail(&mut self, reason: &'static str) {
+        if let Some(reply) = self.reply.take() {
+            let _ = reply.send(Err(unavailable(reason).into()));
+        }
+    }
+}
+
 /// Commands that are submitted as one batch.
 pub(super) struct NumberedBatch {
     pub(super) class: RequestClass,
@@ -42,6 +52,19 @@ pub(super) struct NumberedBatch {
     /// current session has expired. This is only allowed if none of the commands has already been
     /// executed or renumbered.
     pub(super) may_be_renumbered: bool,
+}
+
+impl NumberedBatch {
+    pub(super) fn bytes(&self) -> usize {
+        encoded_bytes(&self.commands)
+    }
+}
+
+/// Commands that the shard has rejected because their session had expired.
+pub(super) struct ExpiredBatch {
+    pub(super) class: RequestClass,
+    pub(super) commands: Vec<NumberedCommand>,
+    pub(super) deadline: Instant,
 }
 
 impl GatewaySession {
@@ -155,12 +178,12 @@ impl GatewaySession {
         })
     }
 
-    pub(super) fn renumber(
-        &self,
-        class: RequestClass,
-        commands: Vec<NumberedCommand>,
-        deadline: Instant,
-    ) -> NumberedBatch {
+    pub(super) fn renumber(&self, expired: ExpiredBatch) -> NumberedBatch {
+        let ExpiredBatch {
+            class,
+            commands,
+            deadline,
+        } = expired;
         let mut renumbered = self.opening_commands();
         renumbered.extend(commands.into_iter().map(|command| {
             let (operation, restore_number) = decode(&command.command);

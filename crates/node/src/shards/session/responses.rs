@@ -5,62 +5,56 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use squorum_proto::queue::RejectionReason;
-use tokio::time::Instant;
 
-use super::GatewaySession;
-use super::numbering::{NumberedBatch, NumberedCommand, session_id};
-use crate::error::unavailable;
+use super::numbering::{ExpiredBatch, NumberedBatch, NumberedCommand, session_id};
+use super::pipeline::Completed;
+use super::{GatewaySession, SubmittedBatch};
 use crate::proposals::batch::CommandResponse;
-use crate::requests::numbers::{Acknowledgement, OpenNumber, SequenceNumbers};
+use crate::requests::numbers::{OpenNumber, SequenceNumbers};
 use crate::requests::outcome::OperationError;
 use crate::requests::request::OpenReceive;
-use crate::shards::route::RouteError;
 
-/// A batch that has been submitted to the leader, together with the result of the submission.
-pub(super) struct SubmittedBatch {
-    pub(super) numbered: NumberedBatch,
-    pub(super) acknowledgement: Acknowledgement,
-    pub(super) submitted_at: Instant,
-    pub(super) result: Result<(Vec<CommandResponse>, bool), RouteError>,
-}
+const UNKNOWN_OUTCOME: &str = "the outcome of the request is unknown";
 
 impl GatewaySession {
-    /// Replies to the callers of a completed batch. Returns any batches that must be resubmitted.
-    pub(super) fn finish(&mut self, proposed: SubmittedBatch) -> Vec<NumberedBatch> {
+    /// Replies to the callers of a completed batch. Returns the receives that must be resubmitted.
+    pub(super) fn finish(&mut self, completed: Completed<SubmittedBatch>) -> Option<NumberedBatch> {
         let SubmittedBatch {
-            numbered,
+            mut numbered,
             acknowledgement,
-            result,
+            submission,
             ..
-        } = proposed;
-        match result {
-            Ok((responses, is_only_attempt)) => {
-                // The shard only sees our acknowledgement if the batch was written to the log. The
-                // leader does not write a batch that consists entirely of receives on empty
-                // partitions.
-                if responses.iter().any(CommandResponse::is_applied) {
-                    numbered.numbers.lock().acknowledged(&acknowledgement);
-                }
-                self.reply_to_callers(numbered, responses, is_only_attempt)
-            }
+        } = completed.batch;
+        self.commands_in_flight -= numbered.commands.len();
+        self.bytes_in_flight -= numbered.bytes();
+        let responses = match completed.result {
+            Ok(responses) => responses,
             Err(route_error) => {
                 // If this batch was supposed to open the session, we cannot tell whether it did, so
                 // start over with a new session.
                 if !self.is_open && Arc::ptr_eq(&numbered.numbers, &self.numbers) {
                     self.renew_session();
                 }
-                for command in numbered.commands {
-                    if let Some(reply) = command.reply {
-                        let reason = route_error.reason();
-                        let _ = reply.send(Err(unavailable(reason).into()));
-                    }
+                for command in &mut numbered.commands {
+                    command.fail(route_error.reason());
                 }
-                Vec::new()
+                return None;
             }
+        };
+        // The shard only sees our acknowledgement if the batch was written to the log. The leader
+        // does not write a batch that consists entirely of receives on empty partitions.
+        if responses.iter().any(CommandResponse::is_applied) {
+            numbered.numbers.lock().acknowledged(&acknowledgement);
         }
+        if completed.is_doubtful {
+            // A receive has delivered its messages, whatever is applied after it.
+            let changes = numbered.commands.iter_mut().filter(|it| !it.is_receive);
+            changes.for_each(|it| it.fail(UNKNOWN_OUTCOME));
+        }
+        self.reply_to_callers(numbered, responses, !submission.may_be_applied)
     }
 
-    /// Sends each outcome to its caller and returns the batches to resubmit.
+    /// Sends each outcome to its caller and returns the receives to resubmit.
     ///
     /// Commands are resubmitted in two cases. If the shard rejected a command because the session
     /// had expired, the command is retried in a new session, provided that no earlier attempt could
@@ -72,7 +66,7 @@ impl GatewaySession {
         numbered: NumberedBatch,
         responses: Vec<CommandResponse>,
         is_only_attempt: bool,
-    ) -> Vec<NumberedBatch> {
+    ) -> Option<NumberedBatch> {
         assert!(
             responses.len() == numbered.commands.len(),
             "the leader should return one response per command"
@@ -81,28 +75,32 @@ impl GatewaySession {
         self.update_session_state(current, &responses);
         let may_retry = is_only_attempt && numbered.may_be_renumbered;
         let (mut again, mut omitted) = (Vec::new(), Vec::new());
-        for (command, response) in numbered.commands.into_iter().zip(responses) {
+        for (mut command, response) in numbered.commands.into_iter().zip(responses) {
             if matches!(response, CommandResponse::Omitted) {
                 omitted.extend(self.prepare_resubmission(command));
             } else if !is_session_expired(&response) {
                 self.reply_to_caller(command, response);
             } else if may_retry && command.reply.is_some() {
                 again.push(command);
-            } else if let Some(reply) = command.reply {
-                let reason = "the outcome of the request is unknown";
-                let _ = reply.send(Err(unavailable(reason).into()));
+            } else {
+                command.fail(UNKNOWN_OUTCOME);
             }
         }
         let class = numbered.class;
-        let omitted = (!omitted.is_empty()).then(|| NumberedBatch {
+        if !again.is_empty() {
+            self.expired.push_back(ExpiredBatch {
+                class,
+                commands: again,
+                deadline: numbered.deadline,
+            });
+        }
+        (!omitted.is_empty()).then(|| NumberedBatch {
             class,
             commands: omitted,
             numbers: numbered.numbers,
             deadline: self.route.deadline(),
             may_be_renumbered: false,
-        });
-        let again = (!again.is_empty()).then(|| self.renumber(class, again, numbered.deadline));
-        omitted.into_iter().chain(again).collect()
+        })
     }
 
     /// Updates the session's state based on the shard's responses. The session is open once the

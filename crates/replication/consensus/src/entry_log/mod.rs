@@ -73,6 +73,9 @@ pub trait EntryLog: Send + Sync + 'static {
 
     fn state(&self, group: GroupId) -> GroupState;
 
+    /// See [`Log::submitted`].
+    fn submitted(&self) -> u64;
+
     /// Returns `true` if a read starting at index `from` would require disk I/O.
     fn read_blocks(&self, group: GroupId, from: u64) -> bool;
 
@@ -128,6 +131,10 @@ impl EntryLog for Log {
         bytes_max: usize,
     ) -> Result<Vec<Entry>, LogError> {
         Log::read(self, group, range, bytes_max)
+    }
+
+    fn submitted(&self) -> u64 {
+        Log::submitted(self)
     }
 
     fn state(&self, group: GroupId) -> GroupState {

@@ -189,6 +189,7 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
         let bytes = entries.iter().map(|entry| entry.payload.len()).sum();
         self.reader.view.appended.append(last, entries.len(), bytes);
         let progress = Arc::clone(&self.reader.view.progress);
+        progress.record_operations(self.reader.log.submitted());
         let number = progress.submit(first.id.index);
         let flush = Flush {
             number,

@@ -1,9 +1,12 @@
 use std::collections::VecDeque;
 use std::io;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use squorum_log::LogError;
+use squorum_types::measure::RecentMinimum;
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 /// Tracks how much of a group's log has been synced on this node.
 ///
@@ -21,18 +24,23 @@ use tokio::sync::watch;
 pub(crate) struct SyncProgress {
     appends: Mutex<Appends>,
     done: watch::Sender<Done>,
+    shortest: RecentMinimum,
 }
 
 #[derive(Debug, Default)]
 struct Appends {
     submitted: u64,
     pending: VecDeque<Append>,
+    /// The number of operations that all groups had submitted before this group's latest append.
+    operations: u64,
+    is_shared: bool,
 }
 
 #[derive(Debug)]
 struct Append {
     number: u64,
     first: u64,
+    submitted_at: Instant,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -47,6 +55,7 @@ impl SyncProgress {
         SyncProgress {
             appends: Mutex::new(Appends::default()),
             done: watch::Sender::new(Done::default()),
+            shortest: RecentMinimum::default(),
         }
     }
 
@@ -56,7 +65,11 @@ impl SyncProgress {
         let mut appends = self.appends.lock();
         let number = appends.submitted;
         appends.submitted += 1;
-        appends.pending.push_back(Append { number, first });
+        appends.pending.push_back(Append {
+            number,
+            first,
+            submitted_at: Instant::now(),
+        });
         number
     }
 
@@ -70,6 +83,9 @@ impl SyncProgress {
                 assert_eq!(append.number, number, "appends must be synced in order");
                 drop(appends);
                 self.done.send_modify(|done| done.count = number + 1);
+                let now = Instant::now();
+                self.shortest
+                    .record(now - append.submitted_at, now.into_std());
             }
             Err(error) => {
                 // The failed append is not necessarily the oldest, because the log may have
@@ -81,6 +97,21 @@ impl SyncProgress {
                 });
             }
         }
+    }
+
+    /// Records how many operations all groups have submitted before the next append.
+    pub(crate) fn record_operations(&self, operations: u64) {
+        let mut appends = self.appends.lock();
+        appends.is_shared = operations > appends.operations + 1;
+        appends.operations = operations;
+    }
+
+    pub(crate) fn is_shared(&self) -> bool {
+        self.appends.lock().is_shared
+    }
+
+    pub(crate) fn shortest_sync(&self) -> Duration {
+        self.shortest.get(Instant::now().into_std())
     }
 
     /// Waits until all appended entries up to and including `index` have been synced.

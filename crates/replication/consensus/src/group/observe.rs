@@ -51,6 +51,17 @@ impl RaftGroup {
         Some(matched.min(self.applied()?))
     }
 
+    /// Returns the shortest time in which this node has synced an entry of the group in the last
+    /// minute, or zero if it has synced none.
+    pub fn shortest_sync(&self) -> Duration {
+        self.inner.log.progress.shortest_sync()
+    }
+
+    /// Returns `true` if another group wrote to the log between this group's last two appends.
+    pub fn shares_syncs(&self) -> bool {
+        self.inner.log.progress.is_shared()
+    }
+
     /// Returns the ID of the last entry in this node's log or in its applied state.
     pub fn last_log_id(&self) -> Option<LogId> {
         let state = self.inner.entries.state(self.inner.group);

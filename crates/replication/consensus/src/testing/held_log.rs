@@ -143,6 +143,10 @@ impl EntryLog for std::sync::Arc<HeldLog> {
         EntryLog::read(&self.log, group, range, bytes_max)
     }
 
+    fn submitted(&self) -> u64 {
+        self.log.submitted()
+    }
+
     fn state(&self, group: GroupId) -> GroupState {
         EntryLog::state(&self.log, group)
     }

@@ -152,7 +152,8 @@ where
             }
             match self.event().await {
                 Event::Request(Some(request)) => {
-                    let request = self.commits.admit(request, Instant::now());
+                    let wire = self.connection.wire();
+                    let request = self.commits.admit(request, wire, Instant::now());
                     self.send(request);
                 }
                 Event::Request(None) => {

@@ -5,9 +5,9 @@
 //! the empty request is delayed briefly. Most empty requests are then never sent, which halves the
 //! number of requests that a peer has to handle.
 //!
-//! The delay is proportional to the latency of the commit, so it adapts to the speed of the machine
-//! and its disk. A stream is considered busy as long as new entries keep arriving within that
-//! delay.
+//! The delay is proportional to the latency of the commit without the wire time, so it adapts to the
+//! speed of the machine and its disk, and does not grow with distance. A stream is considered busy as
+//! long as new entries keep arriving within that delay.
 //!
 //! A delayed request is only dropped when a newer request is sent in its place.
 
@@ -45,7 +45,12 @@ pub(super) struct CommitCoalescer {
 
 impl CommitCoalescer {
     /// Returns `request` if it should be sent immediately, or `None` if it has been delayed.
-    pub(super) fn admit(&mut self, request: Request, now: Instant) -> Option<Request> {
+    pub(super) fn admit(
+        &mut self,
+        request: Request,
+        wire: Duration,
+        now: Instant,
+    ) -> Option<Request> {
         // The new request supersedes the delayed one, because its commit index is at least as high.
         self.held = None;
         if !request.entries.is_empty() {
@@ -56,7 +61,7 @@ impl CommitCoalescer {
             self.sent_at = Some(now);
             return Some(request);
         }
-        let took = now - self.sent_at.unwrap_or(now);
+        let took = (now - self.sent_at.unwrap_or(now)).saturating_sub(wire);
         let delay = (took * DELAY_FACTOR).clamp(DELAY_MIN, DELAY_MAX);
         let until = *self.until.get_or_insert(now + delay);
         if self.streak < BUSY_STREAK || until <= now {
@@ -88,6 +93,8 @@ mod tests {
     use super::*;
     use crate::raft_types::{RaftVote, log_id};
 
+    const WIRE: Duration = Duration::from_millis(10);
+
     fn request(commit: u64, entries: bool) -> Request {
         let entry = || Entry::new_blank(log_id(1, commit + 1));
         Request {
@@ -105,8 +112,14 @@ mod tests {
     fn busy(now: Instant) -> CommitCoalescer {
         let mut coalescer = CommitCoalescer::default();
         for _ in 0..BUSY_STREAK {
-            assert_eq!(commit(coalescer.admit(request(1, false), now)), Some(1));
-            assert_eq!(commit(coalescer.admit(request(1, true), now)), Some(1));
+            assert_eq!(
+                commit(coalescer.admit(request(1, false), WIRE, now)),
+                Some(1)
+            );
+            assert_eq!(
+                commit(coalescer.admit(request(1, true), WIRE, now)),
+                Some(1)
+            );
         }
         coalescer
     }
@@ -115,23 +128,32 @@ mod tests {
     fn commits_are_sent_immediately_after_a_delay_expires() {
         let now = Instant::now();
         let mut coalescer = busy(now);
-        assert_eq!(commit(coalescer.admit(request(2, false), now)), None);
+        assert_eq!(commit(coalescer.admit(request(2, false), WIRE, now)), None);
         assert_eq!(commit(coalescer.release()), Some(2));
         let later = now + 2 * DELAY_MIN;
-        assert_eq!(commit(coalescer.admit(request(3, false), later)), Some(3));
-        assert_eq!(commit(coalescer.admit(request(3, true), later)), Some(3));
-        assert_eq!(commit(coalescer.admit(request(4, false), later)), Some(4));
+        assert_eq!(
+            commit(coalescer.admit(request(3, false), WIRE, later)),
+            Some(3)
+        );
+        assert_eq!(
+            commit(coalescer.admit(request(3, true), WIRE, later)),
+            Some(3)
+        );
+        assert_eq!(
+            commit(coalescer.admit(request(4, false), WIRE, later)),
+            Some(4)
+        );
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_later_commit_keeps_the_original_deadline() {
-        for (took_ms, waits_ms) in [(0, 1), (2, 6), (500, 10)] {
+        for (took_ms, waits_ms) in [(0, 1), (10, 1), (12, 6), (500, 10)] {
             let mut coalescer = busy(Instant::now());
             tokio::time::advance(Duration::from_millis(took_ms)).await;
             let began = Instant::now();
-            assert!(coalescer.admit(request(2, false), began).is_none());
+            assert!(coalescer.admit(request(2, false), WIRE, began).is_none());
             let later = began + DELAY_MIN / 2;
-            assert!(coalescer.admit(request(3, false), later).is_none());
+            assert!(coalescer.admit(request(3, false), WIRE, later).is_none());
             coalescer.wait_until_due().await;
             assert_eq!(began.elapsed(), Duration::from_millis(waits_ms));
             assert_eq!(commit(coalescer.release()), Some(3));
@@ -143,8 +165,11 @@ mod tests {
     fn new_entries_supersede_a_delayed_commit() {
         let now = Instant::now();
         let mut coalescer = busy(now);
-        assert!(coalescer.admit(request(2, false), now).is_none());
-        assert_eq!(commit(coalescer.admit(request(2, true), now)), Some(2));
+        assert!(coalescer.admit(request(2, false), WIRE, now).is_none());
+        assert_eq!(
+            commit(coalescer.admit(request(2, true), WIRE, now)),
+            Some(2)
+        );
         assert_eq!(commit(coalescer.release()), None);
     }
 }

@@ -221,3 +221,19 @@ async fn only_an_idle_connection_is_closed() {
         dials = dials_after_checks(3) => assert_eq!(dials, 2),
     }
 }
+
+#[tokio::test]
+async fn only_a_peers_own_address_counts_toward_its_wire_time() {
+    let peer = Node::start(2, Some(CLUSTER)).await;
+    let other = Node::start(3, Some(CLUSTER)).await;
+    let peers = peers(1, Some(CLUSTER));
+    peers.set_address(NodeId(2), peer.address.to_string());
+
+    let search = peers.connection_at(NodeId(2), &other.address.to_string());
+    echo_call(&search, "hello").await.unwrap_err();
+    assert_eq!(peers.wire(NodeId(2)), Duration::ZERO);
+
+    let poll = peers.connection_at(NodeId(2), &peer.address.to_string());
+    echo_call(&poll, "hello").await.unwrap();
+    assert!(peers.wire(NodeId(2)) > Duration::ZERO);
+}

@@ -14,7 +14,7 @@ pub use self::leaders::{
     successor,
 };
 pub use self::membership::{MembershipChange, ObservedGroup, membership_change, next_step};
-pub use self::partitions::partition_count;
+pub use self::partitions::{partition_count, partitions_for_every_leader};
 pub use self::rebalance::{
     DiskUsage, Forecast, MoveReason, MoveRejection, NodeCondition, Observations, Obstacle,
     PlannedMove, RebalancePlan, ZoneCheck, check_zones, forecast, manual_move, rebalance,

@@ -1,4 +1,8 @@
-use squorum_types::{DeduplicationScope, QueueAttributes};
+use std::collections::BTreeSet;
+
+use squorum_types::{DeduplicationScope, GroupId, NodeId, PartitionId, QueueAttributes, QueueId};
+
+use super::leaders::preferred_leader;
 
 /// Maximum number of partitions for a FIFO queue. More partitions would add polling overhead
 /// without increasing throughput.
@@ -39,9 +43,36 @@ pub fn partition_count(
     wanted.min(shard_count).max(1)
 }
 
+/// Returns the number of partitions that a standard queue needs so that every member leads one, if its
+/// shards are computed from its ID. `members` must be sorted.
+///
+/// This exceeds the number of members if the partitions wrap around the last shard, and so meet a
+/// leader twice.
+pub fn partitions_for_every_leader(queue: QueueId, shard_count: u16, members: &[NodeId]) -> u16 {
+    let mut leaders = BTreeSet::new();
+    let last = (0..shard_count).find(|&index| {
+        let shard = PartitionId { queue, index }.shard(shard_count);
+        leaders.extend(preferred_leader(GroupId::for_shard(shard), members));
+        leaders.len() == members.len()
+    });
+    last.map_or(shard_count, |index| index + 1)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_queue_that_wraps_around_the_last_shard_gets_another_partition() {
+        let members = [1, 2, 3].map(NodeId);
+        for queue in (0..100).map(QueueId) {
+            let first = PartitionId { queue, index: 0 }.shard(8).0;
+            let expected = [3, 3, 3, 3, 3, 3, 5, 4][usize::from(first)];
+            assert_eq!(partitions_for_every_leader(queue, 8, &members), expected);
+            assert_eq!(partitions_for_every_leader(queue, 2, &members), 2);
+            assert_eq!(partitions_for_every_leader(queue, 8, &members[..1]), 1);
+        }
+    }
 
     #[test]
     fn fifo_queues_are_partitioned_only_with_per_group_deduplication() {

@@ -1,6 +1,7 @@
-//! Chooses the order in which sends and receives try the partitions of a queue.
+//! Chooses the order in which a poll tries the partitions of a queue.
 
-use std::sync::atomic::Ordering;
+use std::cmp::Reverse;
+use std::time::Duration;
 
 use squorum_queue::PartitionStatus;
 use squorum_types::PartitionId;
@@ -9,6 +10,9 @@ use squorum_types::service::QueueInfo;
 use crate::operations::Gateway;
 use crate::routing;
 use crate::shards::ShardHandle;
+
+/// A poll prefers a partition that this node leads, unless another has waited this much longer.
+const LOCAL_PREFERENCE: Duration = Duration::from_millis(250);
 
 /// The order in which one poll tries the partitions of a queue.
 pub(super) struct PollOrder {
@@ -20,7 +24,7 @@ pub(super) struct PollOrder {
 /// The cost of reaching a partition's leader from this node. Variants are ordered from best to
 /// worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Distance {
+pub(super) enum Distance {
     /// This node is the leader of the shard.
     Local,
     /// Another node is the leader of the shard.
@@ -51,8 +55,14 @@ impl Availability {
 
 /// Returns the sort key of a partition. A poll tries partitions in ascending order of this key.
 ///
-/// In a fair poll, local and remote partitions must have equal keys, so that the rotation decides.
-fn sort_key(availability: Availability, distance: Distance, fair: bool) -> impl Ord {
+/// `wait` is the time for which the partition's next message has waited. In a fair poll, neither it
+/// nor the distance counts, so that the rotation decides.
+fn sort_key(
+    availability: Availability,
+    distance: Distance,
+    wait: Duration,
+    fair: bool,
+) -> impl Ord {
     let is_preferred = distance == Distance::Local && !fair;
     // Rank an empty local partition as if it had messages. Trying such a partition costs only a
     // lookup in the local readiness index, so it does not delay the other partitions.
@@ -60,8 +70,19 @@ fn sort_key(availability: Availability, distance: Distance, fair: bool) -> impl 
         Availability::Nothing if is_preferred => Availability::Messages,
         availability => availability,
     };
+    let urgency = match distance {
+        _ if fair => Duration::ZERO,
+        Distance::Local => wait.saturating_add(LOCAL_PREFERENCE),
+        Distance::Remote | Distance::Leaderless => wait,
+    };
     let is_leaderless = distance == Distance::Leaderless;
-    (rank, !is_preferred, availability, is_leaderless)
+    (
+        rank,
+        Reverse(urgency),
+        !is_preferred,
+        availability,
+        is_leaderless,
+    )
 }
 
 fn distance(shard: &ShardHandle) -> Distance {
@@ -75,66 +96,11 @@ fn distance(shard: &ShardHandle) -> Distance {
 }
 
 impl Gateway {
-    /// Chooses the partition of a standard queue that will store a request's messages.
-    ///
-    /// Most queues have one active partition, so that the sends of all gateways are batched into
-    /// large log entries. Among several, the gateway prefers one that it leads, which saves forwarding
-    /// the message. If it leads none, or if that one has a backlog, it spreads its sends over all.
-    ///
-    /// If a partition has no leader or no disk space, or the gateway already has many sends pending
-    /// for it, the next one is tried. If all are busy, the gateway takes turns among the nearest ones.
-    pub(super) fn partition_for_send(&self, queue: &QueueInfo) -> PartitionId {
-        let has_space = |partition: &PartitionId| {
-            let shard = self.shard_of(queue, *partition);
-            shard.is_ok_and(|shard| self.disks.has_space_for(shard.id, queue.id))
-        };
-        let has_capacity = |partition: &PartitionId| {
-            let shard = self.shard_of(queue, *partition);
-            shard.is_ok_and(|shard| shard.has_leader() && shard.sends.has_capacity())
-        };
-        let next_turn = || self.dispatch.rotation.fetch_add(1, Ordering::Relaxed);
-        let active = usize::from(queue.active_partitions());
-        let first = match active {
-            1 => 0,
-            // Hash the counter, because a regular pattern of requests could otherwise keep choosing
-            // the same partition.
-            _ => (next_turn().wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 32) as usize % active,
-        };
-        let all = routing::partitions(queue);
-        let from_first = all.clone().take(active).skip(first);
-        let spread = from_first.chain(all.clone().take(first));
-        let local = spread
-            .clone()
-            .filter(|it| active > 1 && self.leads_without_backlog(queue, *it));
-        let mut preferred = local.chain(spread).chain(all.skip(active));
-        if let Some(partition) = preferred.find(|it| has_capacity(it) && has_space(it)) {
-            return partition;
-        }
-        let partitions = self.rotated(queue, next_turn());
-        let nearest = partitions.min_by_key(|partition| {
-            let distance = self.distance(queue, *partition);
-            (
-                distance == Distance::Leaderless,
-                !has_space(partition),
-                distance,
-            )
-        });
-        nearest.expect("a queue has at least one partition")
-    }
-
-    fn leads_without_backlog(&self, queue: &QueueInfo, partition: PartitionId) -> bool {
-        let replica = self
-            .shard_of(queue, partition)
-            .ok()
-            .and_then(|it| it.current_replica());
-        replica.is_some_and(|it| it.is_leader() && !it.has_backlog(partition))
-    }
-
     /// Takes the queue's next turn, and returns the order in which a poll should try its partitions.
     ///
     /// Partitions with messages come before empty ones, and those that only have messages from noisy
-    /// tenants come in between. Local partitions come before remote ones, except in a fair poll. Ties
-    /// are broken in rotation, starting with the partition whose turn it is.
+    /// tenants come in between. Among equals, the longest wait comes first, except in a fair poll.
+    /// Ties are broken in rotation, starting with the partition whose turn it is.
     pub(super) fn poll_order(&self, queue: &QueueInfo) -> PollOrder {
         let turns = &self.dispatch.turns;
         let turn = turns.take(queue.id, queue.partition_count, &*self.entropy);
@@ -157,7 +123,11 @@ impl Gateway {
                     _ => {}
                 }
             }
-            sort_key(availability, distance, turn.is_fair)
+            let wait = match (availability, self.shard_of(queue, *partition)) {
+                (Availability::Nothing, _) | (_, Err(_)) => Duration::ZERO,
+                (_, Ok(shard)) => shard.readiness(*partition).wait_time(*partition),
+            };
+            sort_key(availability, distance, wait, turn.is_fair)
         });
         PollOrder {
             partitions,
@@ -188,12 +158,12 @@ impl Gateway {
         }
     }
 
-    fn distance(&self, queue: &QueueInfo, partition: PartitionId) -> Distance {
+    pub(super) fn distance(&self, queue: &QueueInfo, partition: PartitionId) -> Distance {
         self.shard_of(queue, partition)
             .map_or(Distance::Leaderless, distance)
     }
 
-    fn rotated(
+    pub(super) fn rotated(
         &self,
         queue: &QueueInfo,
         rotation: u64,
@@ -224,7 +194,7 @@ mod tests {
         });
         let mut pairs: Vec<_> = pairs.collect();
         pairs.sort_by_cached_key(|(distance, availability)| {
-            sort_key(*availability, *distance, fair)
+            sort_key(*availability, *distance, Duration::ZERO, fair)
         });
         pairs
     }
@@ -260,6 +230,15 @@ mod tests {
             (Leaderless, Nothing),
         ];
         assert_eq!(poll_order(true), expected);
-        assert!(sort_key(Messages, Local, true) == sort_key(Messages, Remote, true));
+        let key = |distance, wait| sort_key(Messages, distance, wait, true);
+        assert!(key(Local, Duration::ZERO) == key(Remote, Duration::MAX));
+    }
+
+    #[test]
+    fn a_remote_partition_comes_first_once_it_has_waited_much_longer() {
+        let key = |it, distance, ms| sort_key(it, distance, Duration::from_millis(ms), false);
+        assert!(key(Messages, Local, 1_000) < key(Messages, Remote, 1_250));
+        assert!(key(Messages, Remote, 1_251) < key(Messages, Local, 1_000));
+        assert!(key(Messages, Local, 0) < key(NoisyOnly, Remote, 60_000));
     }
 }
