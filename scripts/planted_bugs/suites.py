@@ -79,6 +79,7 @@ def queue_failure(tests: Path, bug: Bug | None = None) -> str | None:
     return None
 
 
+CLUSTER_LAYERS = "groups queues backups partial damage distance scale backlog".split()
 CLUSTER_SEEDS = 60
 CLUSTER_CLEAN_SEEDS = 5
 
@@ -90,7 +91,7 @@ def simulate(simulation: Path, layer: str, count: int, first: int = 0) -> list[s
 
 
 def cluster_check_clean(simulation: Path) -> str | None:
-    for layer in ("groups", "queues", "backups", "partial", "damage", "scale", "backlog"):
+    for layer in CLUSTER_LAYERS:
         result = run(simulate(simulation, layer, CLUSTER_CLEAN_SEEDS), None)
         if result.returncode != 0:
             return result.stdout + result.stderr

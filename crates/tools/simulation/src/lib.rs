@@ -15,12 +15,18 @@
 //!                                    history ──► oracle: reports violated guarantees
 //! ```
 //!
-//! There are six layers. The `groups` layer tests consensus on its own ([`ledger`]), the `queues`
-//! layer tests complete nodes ([`queues`]), the `backups` layer backs up one cluster and restores it
-//! into another ([`backups`]), the `scale` layer tests clusters that have more nodes than replicas
-//! ([`queues::scale`]), the `backlog` layer checks that no partition starves
-//! ([`queues::scale::backlog`]), and the `partial` layer tests slow nodes and cut links
-//! ([`queues::partial`]). `scripts/simulate` runs a campaign for each layer and prints statistics.
+//! Each *layer* tests one concern:
+//!
+//! - `groups`: consensus on its own ([`ledger`])
+//! - `queues`: complete nodes ([`queues`])
+//! - `backups`: a backup of one cluster and its restore into another ([`backups`])
+//! - `scale`: clusters that have more nodes than replicas ([`queues::scale`])
+//! - `backlog`: no partition starves ([`queues::scale::backlog`])
+//! - `partial`: slow nodes and cut links ([`queues::partial`])
+//! - `damage`: damaged bodies, logs and tables ([`queues::damage`])
+//! - `distance`: the round trips that a request takes ([`queues::distance`])
+//!
+//! `scripts/simulate` runs a campaign for each layer and prints statistics.
 //! A campaign of 100 or more seeds fails if any type of fault was never injected.
 //!
 //! A failed run names the [`oracle::Rule`] that was violated. To investigate a failure:

@@ -11,7 +11,7 @@ use clap::{Parser, ValueEnum};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use squorum_simulation::oracle::Rule;
-use squorum_simulation::queues::{damage, partial, scale};
+use squorum_simulation::queues::{damage, distance, partial, scale};
 use squorum_simulation::world::MACHINES_MAX;
 use squorum_simulation::{Trace, assertions, backups, ledger, queues, threads};
 use tracing_subscriber::EnvFilter;
@@ -69,6 +69,8 @@ enum Layer {
     Partial,
     /// Damaged message bodies, logs and tables
     Damage,
+    /// The latency of requests and the order of messages, with distance between the nodes
+    Distance,
     /// The traffic between the nodes of a cluster without clients
     Idle,
 }
@@ -83,6 +85,7 @@ impl Layer {
             Layer::Backlog => "backlog",
             Layer::Partial => "partial",
             Layer::Damage => "damage",
+            Layer::Distance => "distance",
             Layer::Idle => "idle",
         }
     }
@@ -158,6 +161,7 @@ fn run(seed: u64, arguments: &Arguments) -> anyhow::Result<()> {
         Layer::Backlog => scale::backlog::run(seed, trace),
         Layer::Partial => partial::run(seed, trace),
         Layer::Damage => damage::run(seed, trace),
+        Layer::Distance => distance::run(seed, trace),
         Layer::Idle => scale::idle::run(seed, arguments.nodes.unwrap_or(MACHINES_MAX), trace),
     };
     report.violations.extend(threads::violation());

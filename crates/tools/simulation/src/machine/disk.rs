@@ -1,7 +1,7 @@
 //! Simulates slow and full disks.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use squorum_log::Space;
@@ -17,9 +17,16 @@ const LOG_BYTES_MIN: u64 = 1 << 20;
 #[derive(Clone, Debug, Default)]
 pub struct SlowSyncs {
     ms: Arc<AtomicU64>,
+    is_steady: Arc<AtomicBool>,
 }
 
 impl SlowSyncs {
+    /// Returns the duration of a sync that would take `ms` on a healthy disk.
+    pub(super) fn of(&self, ms: u64) -> Duration {
+        let is_steady = self.is_steady.load(Ordering::Relaxed);
+        Duration::from_millis(if is_steady { 1 } else { ms }).max(self.least())
+    }
+
     pub(super) fn least(&self) -> Duration {
         Duration::from_millis(self.ms.load(Ordering::Relaxed))
     }
@@ -29,6 +36,11 @@ impl Machine {
     /// Makes every subsequent sync take at least `sync_ms`.
     pub fn slow_syncs(&self, sync_ms: u64) {
         self.slow_syncs.ms.store(sync_ms, Ordering::Relaxed);
+    }
+
+    /// Makes every sync take one millisecond instead of a random time.
+    pub fn make_syncs_steady(&self) {
+        self.slow_syncs.is_steady.store(true, Ordering::Relaxed);
     }
 
     /// Limits the log's disk to `usable_bytes` of free space.

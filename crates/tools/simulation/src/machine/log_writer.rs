@@ -29,7 +29,7 @@ pub async fn write_log(mut stepper: Stepper, slow_syncs: SlowSyncs, mut random: 
         } else {
             1 + random.below(sync_ms_max)
         };
-        let sync = Duration::from_millis(sync_ms).max(slow_syncs.least());
+        let sync = slow_syncs.of(sync_ms);
         sleep(sync).await;
         stepper.step();
         since_marker += sync;

@@ -21,6 +21,8 @@ pub enum Rule {
     Hidden,
     /// Only a bounded number of receives overtake the oldest message of a queue
     Overtaken,
+    /// A request takes one round trip at a leader, and two elsewhere
+    Latency,
     /// Message counts reflect all acknowledged operations
     Miscounted,
     /// A function that is only unavailable causes no dead letters, unless a fault affects its runner

@@ -5,6 +5,7 @@ pub(crate) mod call;
 mod client;
 mod copies;
 pub mod damage;
+pub mod distance;
 mod drain;
 mod gateways;
 mod layout;
