@@ -5,6 +5,7 @@ docs/concepts/queue-types.md.
 """
 
 import itertools
+import threading
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -21,9 +22,9 @@ from squorum_tests.sqs.queue import Queue
 pytestmark = pytest.mark.usefixtures("node")
 
 BATCH = 10
-BURST_BATCHES = 24
-# One batch of such messages fills a node's allowance of pending sends for a shard.
-BURST_BYTES = 102_000
+# A node uses the next partition once 32 batches of such messages are pending for a shard.
+BURST_BATCHES = 64
+BURST_BYTES = 25_000
 BURSTS_MAX = 5
 BACKLOG = 50
 # A partition gets a turn within this many receives, or within the second number if all of its
@@ -78,8 +79,17 @@ def send_burst(cluster: Cluster, queue: Queue, gateway: int, **members: str) -> 
         assert not queue.send_batch(entries).get("Failed")
         tags.update(batch)
 
+    # Signing takes longer than a commit, so the requests wait for each other until they are ready.
+    barrier = threading.Barrier(BURST_BATCHES, timeout=60)
+
+    def wait_for_others(request, **_details) -> None:
+        if b"attempt=1" in request.headers["amz-sdk-request"]:
+            barrier.wait()
+
     for _ in range(BURSTS_MAX):
+        queue.sqs.meta.events.register("before-send", wait_for_others)
         in_parallel(send, BURST_BATCHES)
+        queue.sqs.meta.events.unregister("before-send", wait_for_others)
         if has_messages_elsewhere(cluster, queue, gateway):
             return tags
     raise AssertionError("the bursts did not spread the queue over its partitions")

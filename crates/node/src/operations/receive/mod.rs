@@ -220,7 +220,8 @@ impl Gateway {
         if self.are_distant_and_seem_empty(queue, &candidates) {
             // The poll stays registered while the leaders respond, so that a send can take it along.
             let answered = async { empty = self.find_empty(queue, &candidates).await };
-            let waiting = self.wait(queue, partitions, params, self.request_deadline(), answered);
+            let until = deadline.min(self.request_deadline());
+            let waiting = self.wait(queue, partitions, params, until, answered);
             if let Some(delivery) = Box::pin(waiting).await? {
                 return Ok(delivery);
             }

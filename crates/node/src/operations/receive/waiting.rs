@@ -53,9 +53,9 @@ impl Gateway {
             let queue = &waiting.widened.take().unwrap_or_else(|| Arc::clone(queue));
             let wakeup = tokio::select! {
                 biased;
-                wakeup = tokio::time::timeout_at(deadline, waiting.next_wakeup()) => wakeup,
                 () = self.cluster.view.cut_off() => return Err(unavailable(NO_MAJORITY)),
                 () = stopped(&mut draining) => break,
+                wakeup = tokio::time::timeout_at(deadline, waiting.next_wakeup()) => wakeup,
                 () = &mut interrupt => break,
             };
             let Ok(wakeup) = wakeup else { break };

@@ -14,7 +14,7 @@ use super::ReadinessIndex;
 pub(super) struct WaitTime {
     /// The time at which the partition last had nothing to deliver.
     empty_at: Option<Instant>,
-    /// The time at which this node last received a message, and the age of that message.
+    /// The time at which this node last tried to receive, and the age of the last message that it got.
     received: Option<(Instant, Duration)>,
 }
 
@@ -35,7 +35,7 @@ impl WaitTime {
 }
 
 impl ReadinessIndex {
-    /// Returns an upper bound of the wait, which is meaningless if the partition is empty.
+    /// Returns the estimated wait, which is meaningless if the partition is empty.
     pub(crate) fn wait_time(&self, partition: PartitionId) -> Duration {
         let inner = self.shared.inner.lock();
         let slot = inner.partitions.get(&partition);
@@ -44,10 +44,10 @@ impl ReadinessIndex {
 
     /// Records that a receive is about to renew the age, so that other polls need not do so too.
     pub(crate) fn record_attempt(&self, partition: PartitionId) {
-        let mut inner = self.shared.inner.lock();
-        let slot = inner.partitions.get_mut(&partition);
-        if let Some((at, _)) = slot.and_then(|it| it.wait_time.received.as_mut()) {
-            *at = Instant::now();
+        if let Some(slot) = self.shared.inner.lock().partitions.get_mut(&partition) {
+            let received = &mut slot.wait_time.received;
+            let age = received.map_or(Duration::ZERO, |(_, age)| age);
+            *received = Some((Instant::now(), age));
         }
     }
 

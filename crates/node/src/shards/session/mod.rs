@@ -83,6 +83,9 @@ pub(crate) struct GatewaySession {
     numbers: Arc<Mutex<SequenceNumbers>>,
     /// Whether the shard has opened the session.
     is_open: bool,
+    /// Whether ordinary batches of an earlier session may be in flight. They will be resubmitted, so a
+    /// new batch would overtake them.
+    has_stale_batches: bool,
 }
 
 type Pipelines = PerClass<Pipeline<SubmittedBatch>>;
@@ -119,6 +122,7 @@ impl GatewaySession {
             release_sender,
             numbers,
             is_open: false,
+            has_stale_batches: false,
         };
         (session, handle)
     }
@@ -132,10 +136,16 @@ impl GatewaySession {
                 let numbered = self.renumber(expired);
                 self.submit(numbered, &mut pipelines);
             }
+            self.has_stale_batches &= pipelines.ordinary.len() > 0;
             let is_free = self.may_submit() && self.has_capacity();
             let pace = self.pace(pipelines.ordinary.len());
-            let ordinary = is_free && pace == Pace::Now && !pipelines.ordinary.is_retrying();
-            let bulk = is_free && pipelines.bulk.len() < BULK_IN_FLIGHT_MAX;
+            let ordinary = is_free
+                && pace == Pace::Now
+                && !pipelines.ordinary.is_retrying()
+                && !self.has_stale_batches;
+            let bulk = is_free
+                && pipelines.bulk.len() < BULK_IN_FLIGHT_MAX
+                && !pipelines.bulk.is_retrying();
             let numbered = tokio::select! {
                 biased;
                 completed = pipelines.ordinary.next() => completed.and_then(|it| {

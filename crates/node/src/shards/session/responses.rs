@@ -124,7 +124,7 @@ impl GatewaySession {
     fn renew_session(&mut self) {
         let session = session_id(&*self.entropy);
         self.numbers = Arc::new(Mutex::new(SequenceNumbers::new(session)));
-        self.is_open = false;
+        (self.is_open, self.has_stale_batches) = (false, true);
     }
 
     /// Prepares to resubmit a receive whose messages did not fit in the response. If the caller has
