@@ -1,6 +1,7 @@
 """A message without an intact copy is named, holds up only its FIFO group, and can be deleted."""
 
 import json
+import time
 
 import pytest
 
@@ -161,19 +162,21 @@ def test_a_stub_may_need_any_kms_key(make_node):
 
 def test_bodies_of_the_last_release_are_protected_after_the_upgrade(make_node):
     node = make_node(program=RELEASES[-1].binary())
-    node.start()
-    queue = queue_on(node, "kept.fifo", FifoQueue="true")
-    # A new node writes no body files until it has stored the feature level.
-    assert node.stop() == 0
-    node.start()
-    sent = damage.send(queue, MESSAGES)
-    assert node.stop() == 0
+    # That release enables body files in the background, and does not report when it has done so.
+    for seconds in (1, 3, 10):
+        node.start()
+        time.sleep(seconds)
+        queue = queue_on(node, f"kept-{seconds}.fifo", FifoQueue="true")
+        sent = damage.send(queue, MESSAGES)
+        assert node.stop() == 0
+        if damage.body_files(node):
+            break
     node.program = None
     expect_losses(node)
     node.start()
     output_of(node, "upgrade", "finish")
     damage.scrub(node)
-    lost = next(iter(sent))
+    lost = damage.in_files([node], sent)[0]
     node.kill()
     damage.damage(node, [lost])
     node.start()
