@@ -79,7 +79,16 @@ def queue_failure(tests: Path, bug: Bug | None = None) -> str | None:
     return None
 
 
-CLUSTER_LAYERS = "groups queues backups partial damage distance scale backlog".split()
+CLUSTER_LAYERS = [
+    "groups",
+    "queues",
+    "backups",
+    "partial",
+    "damage",
+    "distance",
+    "scale",
+    "backlog",
+]
 CLUSTER_SEEDS = 60
 CLUSTER_CLEAN_SEEDS = 5
 

@@ -7,13 +7,12 @@ import os
 import subprocess
 import time
 import urllib.parse
-from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from squorum_tests.nodes.node import binary
 from squorum_tests.sqs import client
-from squorum_tests.sqs.bulk import send_all
+from squorum_tests.sqs.bulk import send_all, send_burst
 from squorum_tests.sqs.queue import Queue
 
 pytestmark = pytest.mark.one_protocol
@@ -161,11 +160,8 @@ def test_pages_over_all_partitions_show_each_message_once(make_cluster):
     url = sqs.get_queue_url(QueueName="paged")["QueueUrl"]
     tags = [f"m{n}" for n in range(MESSAGES)]
     send_all(cluster.endpoints[0], Queue(sqs, url), tags)
-    # What fills an entry by itself goes to further partitions, while it is under way.
-    large = [f"large{n}" for n in range(8)]
-    with ThreadPoolExecutor(len(large)) as senders:
-        bodies = [f"{tag}|".ljust(2**20, "x") for tag in large]
-        list(senders.map(lambda body: sqs.send_message(QueueUrl=url, MessageBody=body), bodies))
+    # A burst overflows to further partitions.
+    large = [tag for it in range(3) for tag in send_burst(Queue(sqs, url), f"large{it}")]
 
     for node in cluster.nodes:
         found, partitions, token = [], set(), ""

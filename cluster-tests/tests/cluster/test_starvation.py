@@ -4,8 +4,6 @@ The tests count receives instead of measuring time, and compare the count with t
 docs/concepts/queue-types.md.
 """
 
-import itertools
-import threading
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -14,17 +12,14 @@ from squorum_tests.nodes.cluster import NODES, Cluster, on_loopback, started
 from squorum_tests.nodes.leaders import settled, wait_for_leaders
 from squorum_tests.nodes.node import Node
 from squorum_tests.programs.background import wait_for
-from squorum_tests.sqs import client
-from squorum_tests.sqs.bulk import body_of, in_parallel, send_all, tag_of
+from squorum_tests.sqs import bulk, client
+from squorum_tests.sqs.bulk import send_all, tag_of
 from squorum_tests.sqs.queue import Queue
 
 # The `node` fixture checks the logs of the shared nodes after each test.
 pytestmark = pytest.mark.usefixtures("node")
 
 BATCH = 10
-# A node uses the next partition once 32 batches of such messages are pending for a shard.
-BURST_BATCHES = 64
-BURST_BYTES = 25_000
 BURSTS_MAX = 5
 BACKLOG = 50
 # A partition gets a turn within this many receives, or within the second number if all of its
@@ -71,25 +66,8 @@ def send_burst(cluster: Cluster, queue: Queue, gateway: int, **members: str) -> 
     """Sends large batches concurrently until some have overflowed to the partitions of other nodes.
     Returns the tags of the messages."""
     tags: set[str] = set()
-    body, numbers = body_of("", BURST_BYTES), itertools.count()
-
-    def send(_worker: int) -> None:
-        batch = [f"old-{next(numbers)}" for _ in range(BATCH)]
-        entries = [{"Id": tag, "MessageBody": tag + body, **members} for tag in batch]
-        assert not queue.send_batch(entries).get("Failed")
-        tags.update(batch)
-
-    # Signing takes longer than a commit, so the requests wait for each other until they are ready.
-    barrier = threading.Barrier(BURST_BATCHES, timeout=60)
-
-    def wait_for_others(request, **_details) -> None:
-        if b"attempt=1" in request.headers["amz-sdk-request"]:
-            barrier.wait()
-
-    for _ in range(BURSTS_MAX):
-        queue.sqs.meta.events.register("before-send", wait_for_others)
-        in_parallel(send, BURST_BATCHES)
-        queue.sqs.meta.events.unregister("before-send", wait_for_others)
+    for burst in range(BURSTS_MAX):
+        tags.update(bulk.send_burst(queue, f"old-{burst}", **members))
         if has_messages_elsewhere(cluster, queue, gateway):
             return tags
     raise AssertionError("the bursts did not spread the queue over its partitions")
