@@ -153,10 +153,10 @@ lint: ## check formatting, Python lints and types, the web console, CI workflows
 		|| { echo "These crates must not depend on openraft, even indirectly: $(CLIENT_CRATES)" >&2; exit 1; }
 	$(SQUORUM_VENV)/bin/python scripts/folder_cycles.py
 	cd cluster-tests && $(SQUORUM_VENV)/bin/mypy
-	$(SQUORUM_VENV)/bin/mypy --strict scripts/folder_cycles.py
+	$(SQUORUM_VENV)/bin/mypy --strict scripts/folder_cycles.py scripts/ceilings.py
 	$(SQUORUM_VENV)/bin/mypy --strict scripts/tiers
 	$(SQUORUM_VENV)/bin/mypy --strict scripts/planted_bugs
-	$(SQUORUM_VENV)/bin/mypy --strict scripts/bench-peers/comparison
+	MYPYPATH=cluster-tests $(SQUORUM_VENV)/bin/mypy --strict --follow-imports=silent scripts/bench-peers/comparison
 	scripts/console check
 
 .PHONY: clippy

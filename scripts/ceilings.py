@@ -1,0 +1,98 @@
+"""Estimates the rate at which each single-threaded stage of a node would saturate.
+
+    scripts/with-nodes 3 python3 scripts/ceilings.py pipeline --batch 1 --connections 1000
+
+The arguments are passed to `squorum bench`. While it runs, `perf` samples the nodes, and each sample
+is assigned to a stage by its thread or its call stack. A stage saturates when it needs a whole core,
+so its ceiling is the measured rate divided by the cores that it uses on its busiest node.
+"""
+
+import json
+import os
+import subprocess
+import sys
+import tempfile
+import time
+from collections import Counter
+from collections.abc import Iterator
+from pathlib import Path
+
+WARM_UP_SECONDS = 5
+SECONDS = 15
+SAMPLES_PER_SECOND = 499
+# Fewer samples than this give an error of more than a third.
+SAMPLES_MIN = 10
+
+# The stages that have their own threads, by the start of the thread's name.
+THREADS = {"apply-": "Apply", "squorum-log": "Log writer", "spill": "Spill"}
+# The stages that are tasks, by a function in the call stack. The outermost match counts.
+TASKS = {
+    "squorum_node::shards::session::": "Session",
+    "squorum_node::proposals::proposer::Proposer::": "Proposer",
+    "openraft::core::raft_core::": "Raft core",
+    "openraft::replication::": "Replication streams",
+    "h2::proto::connection::": "Peer connections",
+}
+# These run on several threads, and are reported for comparison.
+OTHERS = {"http": "Requests (parallel)", "raft": "Other peer calls (parallel)"}
+
+
+def stage_of(thread: str, frames: list[str]) -> str | None:
+    """Returns the stage of a sample, whose frames start with the innermost."""
+    for prefix, stage in THREADS.items():
+        if thread.startswith(prefix):
+            return stage
+    for frame in reversed(frames):
+        for function, stage in TASKS.items():
+            if function in frame and thread == "raft":
+                return stage
+    return OTHERS.get(thread)
+
+
+def samples(profile: Path) -> Iterator[tuple[str, str, list[str]]]:
+    """Yields the process ID, the thread name and the frames of each sample."""
+    command = ["perf", "script", "--no-inline", "-F", "comm,pid,ip,sym", "-i", str(profile)]
+    text = subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
+    for sample in filter(None, map(str.strip, text.split("\n\n"))):
+        head, *frames = sample.splitlines()
+        thread, pid = head.rsplit(maxsplit=1)
+        yield pid, thread, frames
+
+
+def measure(arguments: list[str], profile: Path) -> float:
+    """Profiles the nodes under load, and returns the messages per second."""
+    times = ["--warm-up", str(WARM_UP_SECONDS), "--duration", str(SECONDS)]
+    bench = [os.environ["SQUORUM_BINARY"], "bench", *arguments, *times, "--json"]
+    with subprocess.Popen(bench, stdout=subprocess.PIPE) as load:
+        time.sleep(WARM_UP_SECONDS)
+        pids = os.environ["SQUORUM_SERVER_PIDS"]
+        sampling = ["-e", "cpu-clock", "-F", str(SAMPLES_PER_SECOND), "--call-graph", "dwarf,24576"]
+        record = ["perf", "record", "-q", "-m", "8M", *sampling, "-p", pids, "-o", str(profile)]
+        subprocess.run([*record, "sleep", str(SECONDS)], check=True)
+        output, _ = load.communicate()
+    if load.returncode != 0:
+        sys.exit("error: the benchmark failed")
+    return float(json.loads(output)["messages_per_second"])
+
+
+def main() -> None:
+    if "SQUORUM_SERVER_PIDS" not in os.environ or len(sys.argv) < 2:
+        sys.exit(__doc__)
+    with tempfile.TemporaryDirectory() as directory:
+        profile = Path(directory, "perf.data")
+        rate = measure(sys.argv[1:], profile)
+        counts = Counter(
+            (stage_of(thread, frames), pid) for pid, thread, frames in samples(profile)
+        )
+    print(f"{rate:,.0f} messages per second\n")
+    print("| Stage | Samples | CPU µs per message | Ceiling in messages per second |")
+    print("|---|---:|---:|---:|")
+    for stage in [*THREADS.values(), *TASKS.values(), *OTHERS.values()]:
+        count = max((count for (it, _), count in counts.items() if it == stage), default=0)
+        if count >= SAMPLES_MIN:
+            seconds = count / SAMPLES_PER_SECOND / SECONDS / rate
+            print(f"| {stage} | {count} | {seconds * 1e6:,.1f} | {1 / seconds:,.0f} |")
+
+
+if __name__ == "__main__":
+    main()
