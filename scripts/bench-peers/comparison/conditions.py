@@ -10,6 +10,8 @@ from typing import NoReturn
 
 # Any real-time priority preempts the servers and the load generator.
 HELPER_PRIORITY = 1
+# Beyond this round trip, Squorum's default time limits are too short.
+DEFAULT_ROUND_TRIP_MS_MAX = 70
 
 
 @dataclass(frozen=True)
@@ -23,6 +25,8 @@ class Conditions:
         prefix = []
         if self.round_trip_ms:
             prefix += [sys.executable, "-m", "comparison.distance", str(self.round_trip_ms)]
+        if self.round_trip_ms > DEFAULT_ROUND_TRIP_MS_MAX:
+            prefix += ["env", "SQUORUM_MAX_ROUND_TRIP_MS=500"]
         if self.sync_ms:
             prefix += ["env", f"NODE_PREFIX=python3 -m comparison.slow_sync {self.sync_ms}"]
         return prefix

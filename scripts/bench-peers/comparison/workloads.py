@@ -88,5 +88,12 @@ def parse_workload(name: str) -> Workload:
             raise ValueError(f"unknown parameter in {name}; choose from {', '.join(PARAMETERS)}")
         if not value.isdecimal() or int(value) < 1:
             raise ValueError(f"{parameter} in {name} must be a positive integer")
+        if parameter in values:
+            raise ValueError(f"{parameter} is given twice in {name}")
         values[parameter] = int(value)
-    return replace(workload, name=name, title=", ".join([workload.title, *settings]), **values)
+    workload = replace(workload, name=name, title=", ".join([workload.title, *settings]), **values)
+    # Every queue needs a producer, and in a pipeline also a consumer.
+    needed = workload.queues * (1 if base.startswith("send") else 2)
+    if workload.connections < needed:
+        raise ValueError(f"{name} needs at least {needed} connections")
+    return workload
