@@ -27,7 +27,7 @@ impl Gateway {
     /// Most queues have one active partition, so that the sends of all gateways are batched into
     /// large log entries. Among several, the gateway prefers one that it leads, which saves forwarding
     /// the message. If it leads none, or if that one has a backlog, it spreads its sends over all.
-    /// Where distance outweighs work, the partition with the nearest leader is used instead.
+    /// If distance outweighs work, the partition with the nearest leader is used instead.
     ///
     /// If a partition has no leader or no disk space, or the gateway already has many sends pending
     /// for it, the next one is tried. If all are busy, the gateway takes turns among the nearest ones.
