@@ -26,7 +26,7 @@ delete table inet cut
 table inet cut {{
     chain arriving {{
         type filter hook input priority filter
-        ip saddr {{ {addresses} }} drop
+        ip saddr {{ {addresses} }} {condition} drop
     }}
 }}
 """
@@ -113,6 +113,13 @@ class Network:
         self._dropped[target].add(self.addresses[source])
         self._apply()
 
+    def block_port(self, machine: int, port: int) -> None:
+        """The others cannot connect to a port of `machine`, but its own connections work. This
+        replaces its other faults, until the next change."""
+        addresses = ", ".join(it for it in self.addresses if it != self.addresses[machine])
+        rules = PEERS_DROPPED.format(addresses=addresses, condition=f"tcp dport {port}")
+        run(*self.enter(machine), "nft", "-f", "-", text=rules)
+
     def delay(self, round_trip_seconds: float, machine: int | None = None) -> None:
         """Sets the round trip of the links of `machine`, or of all links between machines."""
         self._delay_line = self._delay_line or self._build_delay_line()
@@ -154,7 +161,7 @@ class Network:
         for namespace, dropped in zip(self._namespaces, self._dropped, strict=True):
             rules = NOTHING_DROPPED
             if dropped:
-                rules = PEERS_DROPPED.format(addresses=", ".join(sorted(dropped)))
+                rules = PEERS_DROPPED.format(addresses=", ".join(sorted(dropped)), condition="")
             run(*enter(namespace), "nft", "-f", "-", text=rules)
 
     def _build(self) -> None:

@@ -5,6 +5,7 @@ import time
 
 import pytest
 
+from squorum_tests.nodes.cluster import CLUSTER_PORT
 from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.placed import through
 from squorum_tests.workloads.service import ADAPT_SECONDS, finding_codes, leader_counts, probing
@@ -30,6 +31,28 @@ def test_the_third_node_leads_and_all_nodes_serve(make_scene):
     hub = cluster.command(2, "node", "prepare-stop", "--check")
     assert hub.returncode == 1, hub
     assert "cannot reach node" in hub.stdout, hub
+    cluster.heal()
+    cluster.wait_until_well()
+
+
+def test_a_node_that_accepts_no_connections_hands_over_its_groups(make_scene):
+    scene = make_scene()
+    cluster = scene.cluster
+    leader = cluster.placement().meta.leader
+    blocked = cluster.index_of(leader)
+    first, second = cluster.others(blocked)
+    cluster.links.block_port(blocked, CLUSTER_PORT)
+
+    def others_lead() -> bool:
+        counts = leader_counts(cluster, first)
+        return counts[first] + counts[second] == 4
+
+    wait_for(others_lead)
+    for node in (first, second):
+        wait_for(cluster.nodes[node].is_ready)
+        for name in scene.queues:
+            through(cluster, node, name).send(group="g", id=str(node))
+    wait_for(lambda: not cluster.nodes[blocked].is_ready())
     cluster.heal()
     cluster.wait_until_well()
 

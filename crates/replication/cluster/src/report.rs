@@ -82,6 +82,12 @@ pub struct RejectedPeer {
 }
 
 impl NodeReport {
+    /// Returns `true` if the node can connect to a majority of `voters`, which may include itself.
+    pub(crate) fn reaches_majority(&self, voters: &BTreeSet<NodeId>) -> bool {
+        let is_reached = |it: &&NodeId| **it == self.node || self.reachable_members.contains(it);
+        voters.iter().filter(is_reached).count() > voters.len() / 2
+    }
+
     pub fn group(&self, group: GroupId) -> Option<&GroupReport> {
         self.groups.iter().find(|it| it.group == group)
     }

@@ -36,6 +36,18 @@ impl Topology<'_> {
         count >= majority(self.voters.len())
     }
 
+    /// Returns `true` if the other voters form a majority that cannot connect to this node, although
+    /// this node reaches them. They take it for dead, so they report no cut link.
+    pub(super) fn is_unreachable(&self) -> bool {
+        let voters = self
+            .reports
+            .iter()
+            .filter(|it| self.voters.contains(&it.node));
+        let connected = voters.filter(|it| it.reaches_majority(self.voters));
+        let without_this_node = connected.filter(|it| !it.reachable_members.contains(&self.node));
+        without_this_node.count() >= majority(self.voters.len())
+    }
+
     /// Returns `true` if another member has fewer cut links than this node, whose own are
     /// `cut_members`. A link to a member that no majority reaches does not count, because that member
     /// cannot serve requests anyway.
@@ -105,7 +117,7 @@ mod tests {
                 voters: &voters,
                 reports: &Vec::from_iter(others.map(report).map(Arc::new)),
             };
-            topology.is_badly_connected(&silent(*node))
+            topology.is_badly_connected(&silent(*node)) || topology.is_unreachable()
         };
         (1..=count).filter(is_badly_connected).collect()
     }
@@ -115,6 +127,11 @@ mod tests {
         assert!(badly_connected(3, &[]).is_empty());
         assert_eq!(badly_connected(3, &[(1, 2), (2, 1)]), [1, 2]);
         assert_eq!(badly_connected(3, &[(1, 2)]), [1, 2]);
+    }
+
+    #[test]
+    fn a_member_that_accepts_no_connections_is_badly_connected() {
+        assert_eq!(badly_connected(3, &[(1, 3), (2, 3)]), [3]);
     }
 
     #[test]

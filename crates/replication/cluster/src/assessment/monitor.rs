@@ -40,6 +40,7 @@ impl FitnessMonitor {
         let (mut window, mut links) = (Window::default(), CutLinks::default());
         let (mut assessor, mut sync) = (Assessor::new(limits), SyncProbe::default());
         let (mut due, mut lost_leaderships) = (Instant::now(), self.transport.lost_leaderships());
+        let mut reachable_at = Instant::now();
         loop {
             let sample = self.sample(&mut due, &mut sync, &mut window).await;
             self.view.record_progress(&self.source.groups());
@@ -53,6 +54,11 @@ impl FitnessMonitor {
                 reports: &polls.reports,
             };
             let cut_members = links.update(&topology, &polls.silent, limits.tolerance(), now);
+            if !topology.is_unreachable() {
+                reachable_at = now;
+            }
+            // The others need a moment to notice a node that has started or resumed.
+            let is_unreachable = now - reachable_at >= 2 * limits.tolerance();
             let others = polls.reports.iter();
             let others = others.filter_map(|it| Some((it.node, it.fitness.as_ref()?.cost.total())));
             let costs = BTreeMap::from_iter(others.chain([(topology.node, cost.total())]));
@@ -63,7 +69,7 @@ impl FitnessMonitor {
                 pause: cost.pause,
                 sample: sample.total(),
                 median: highest_median(&polls.membership, topology.node, &costs),
-                is_badly_connected: topology.is_badly_connected(&cut_members),
+                is_badly_connected: is_unreachable || topology.is_badly_connected(&cut_members),
                 has_lost_leadership: lost_leaderships > lost_before,
             };
             self.publish(Fitness {

@@ -39,12 +39,14 @@ impl ClusterView {
     /// Returns the standing of another member, or `None` if it cannot take over a leadership from
     /// this node at all.
     ///
-    /// A member in standby has stopped replicating. A member that responds to this node but cannot
-    /// connect to it could not collect votes.
+    /// A member in standby has stopped replicating. A member that responds to this node, but can
+    /// connect to neither it nor a majority, could not collect votes.
     pub fn successor_standing(&self, node: NodeId) -> Option<Standing> {
         let report = self.report(node).filter(|_| self.is_alive(node))?;
         let reached = &report.reachable_members;
-        let is_connected = reached.is_empty() || reached.contains(&self.node());
+        let is_connected = reached.is_empty()
+            || reached.contains(&self.node())
+            || report.reaches_majority(&self.inner.members.lock().voters);
         let standing = report.fitness.as_ref().map(|it| it.standing);
         (is_connected && !report.is_standby()).then(|| standing.unwrap_or_default())
     }
