@@ -30,7 +30,7 @@ pub(crate) enum Sharing {
     WithNextSend,
 }
 
-/// What the session's [pacer](crate::proposals::pacer) has measured.
+/// The measurements of the session's [pacer](crate::proposals::pacer).
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Pacing {
     pub round: Duration,
