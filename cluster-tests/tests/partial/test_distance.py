@@ -1,5 +1,7 @@
 """Clusters in which every round trip is long."""
 
+import contextlib
+import itertools
 import time
 
 import pytest
@@ -8,7 +10,9 @@ from squorum_tests.nodes import keys
 from squorum_tests.nodes.leaders import wait_for_leader, wait_for_meta_leader
 from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
+from squorum_tests.sqs.placed import create_queue, through
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.workloads.probe import SendProbe
 from squorum_tests.workloads.service import finding_codes, probing
 
 ROUND_TRIP_SECONDS = 0.4
@@ -71,3 +75,40 @@ def test_a_round_trip_above_the_setting_is_reported(make_scene, round_trip_secon
     print(f"reported after {reported:.1f} s, serves again after {recovered:.1f} s")
     assert reported <= 5
     assert recovered <= 5
+
+
+@pytest.mark.long("measures time")
+def test_a_backlog_from_three_zones_is_delivered_in_nearly_its_order(make_large_cluster):
+    """Every node receives 50 messages a second, and one node consumes at most 100."""
+    cluster = make_large_cluster(3, 3, replication_factor=None)
+    cluster.links.delay(0.01)
+    cluster.start()
+    cluster.wait_until_leaders_are_even()
+    name = create_queue(cluster, VisibilityTimeout=600)
+    queue = through(cluster, 0, name)
+    probes = [SendProbe(place, queue.url, period_seconds=0.02) for place in cluster.places]
+    sent_at_ms = []
+
+    def receive(wait):
+        messages = queue.receive(wait=wait)
+        sent_at_ms.extend(int(it["Attributes"]["SentTimestamp"]) for it in messages)
+        return messages
+
+    with contextlib.ExitStack() as stack:
+        for probe in probes:
+            stack.enter_context(probe)
+        began = time.monotonic()
+        for turn in range(200):
+            time.sleep(max(0, began + turn * 0.1 - time.monotonic()))
+            receive(wait=1)
+    backlog = sum(len(probe.attempts) for probe in probes) - len(sent_at_ms)
+    while receive(wait=2):
+        pass
+
+    newest_ms = itertools.accumulate(sent_at_ms, max)
+    overtaken_ms = max(newest - it for newest, it in zip(newest_ms, sent_at_ms, strict=True))
+    print(f"backlog of {backlog}, overtaken by at most {overtaken_ms} ms")
+    assert [attempt for probe in probes for attempt in probe.failures()] == []
+    assert len(sent_at_ms) == sum(len(probe.attempts) for probe in probes)
+    assert backlog > 500
+    assert overtaken_ms < 1000
