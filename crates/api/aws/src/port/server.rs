@@ -25,11 +25,17 @@ use super::health::HealthCheck;
 use super::metrics::{ActionCounts, PendingRequest, RequestMetrics};
 use crate::protocol::{self, BODY_BYTES_MAX, protocol_of};
 use crate::sns::{MatchError, Sns, TopicCounters};
-use crate::sqs::{Action, ApiError, action_of};
+use crate::sqs::{Action, ApiError, action_of, attempt};
 
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-amzn-requestid");
 const ERROR_TYPE: HeaderName = HeaderName::from_static("x-amzn-errortype");
 const QUERY_ERROR: HeaderName = HeaderName::from_static("x-amzn-query-error");
+const RETRY_AFTER: HeaderName = HeaderName::from_static("x-amz-retry-after");
+
+/// The pause that an SDK is asked to make if one of its retries gets a 503 response. By default, an
+/// SDK makes all three attempts within 150 ms, which is shorter than most outages. The first retry
+/// is not delayed, because it may reach a healthy node.
+const RETRY_AFTER_MS: HeaderValue = HeaderValue::from_static("1000");
 
 /// Default HTTP limits, chosen to work with unmodified AWS SDKs.
 pub const LIMITS: Limits = Limits {
@@ -242,7 +248,7 @@ impl Handler for SqsHandler {
             pending.complete(response.class);
         }
         let date = self.date.at(self.front_end.now());
-        http_response(response, body, request_id, date)
+        http_response(&head, response, body, request_id, date)
     }
 }
 
@@ -302,6 +308,7 @@ fn body_of(
 }
 
 fn http_response(
+    request: &Parts,
     from: protocol::Response,
     body: ResponseBody,
     request_id: String,
@@ -322,6 +329,9 @@ fn http_response(
         // Close the connection. The client then has to reconnect before it retries, which gives it
         // a chance to reach a healthy node.
         headers.insert(http::header::CONNECTION, HeaderValue::from_static("close"));
+        if attempt::number(request).is_some_and(|number| number > 1) {
+            headers.insert(RETRY_AFTER, RETRY_AFTER_MS);
+        }
     }
     if let Ok(request_id) = HeaderValue::from_maybe_shared(Bytes::from(request_id)) {
         headers.insert(REQUEST_ID, request_id);

@@ -3,7 +3,7 @@
 //! AWS SDKs send an invocation ID and an attempt number in the request headers. If an SDK gets no
 //! response, it resends the request with the same invocation ID and a higher attempt number.
 //!
-//! We only use these headers for actions that modify a queue. Actions on messages do not need them,
+//! We only track retries for actions that modify a queue. Actions on messages do not need this,
 //! because their retries are handled with receipt handles and deduplication IDs.
 
 use http::request::Parts;
@@ -70,7 +70,8 @@ pub(crate) fn from_request(
     Some(Attempt { call, number })
 }
 
-fn number(head: &Parts) -> Option<u32> {
+/// Returns the attempt number of a request, which starts at 1.
+pub(crate) fn number(head: &Parts) -> Option<u32> {
     let request = head.headers.get(REQUEST)?.to_str().ok()?;
     let mut parts = request.split(';').map(str::trim);
     let number = parts.find_map(|part| part.strip_prefix("attempt="))?;

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use squorum_types::Timestamp;
-use squorum_types::service::{Effect, MoveStatus, MoveTask};
+use squorum_types::service::{Effect, MoveStatus, MoveTask, ServiceError};
 
 use crate::client::{QUEUE, TestServer};
 use crate::moves::{ARN, HANDLE};
@@ -25,6 +25,30 @@ async fn retries_are_recognized_in_both_protocols() {
     assert_eq!(attempt(), by_json);
     client.call("PurgeQueue", &body).await;
     assert_eq!(attempt(), None);
+}
+
+#[tokio::test]
+async fn a_retry_that_finds_the_node_unavailable_is_asked_to_pause() {
+    let running = TestServer::start().await;
+    let mut client = running.client().await;
+    let unavailable = || {
+        Some(ServiceError::Unavailable {
+            reason: "no quorum",
+        })
+    };
+    let first = RETRY_HEADERS.replace("attempt=2", "attempt=1");
+    for (failure, headers, pause) in [
+        (unavailable(), "", None),
+        (unavailable(), first.as_str(), None),
+        (unavailable(), RETRY_HEADERS, Some("1000")),
+        (None, RETRY_HEADERS, None),
+    ] {
+        running.fake.state().failure = failure;
+        let reply = client
+            .call_with("CreateQueue", headers, r#"{"QueueName":"x"}"#)
+            .await;
+        assert_eq!(reply.header("x-amz-retry-after"), pause, "{headers}");
+    }
 }
 
 #[tokio::test]
