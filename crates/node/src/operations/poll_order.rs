@@ -11,8 +11,14 @@ use crate::operations::Gateway;
 use crate::routing;
 use crate::shards::ShardHandle;
 
-/// A poll prefers a partition that this node leads, unless another has waited this much longer.
-const LOCAL_PREFERENCE: Duration = Duration::from_millis(250);
+/// Returns how much longer another partition must have waited to be preferred to a local one.
+///
+/// A node renews its estimate of a remote backlog with one receive in this interval. The interval grows
+/// with the number of leaders, so that these receives do not crowd out the local ones.
+fn local_preference(leader_count: usize) -> Duration {
+    let other_leaders = leader_count.saturating_sub(1).max(2);
+    Duration::from_millis(125 * other_leaders as u64)
+}
 
 /// The order in which one poll tries the partitions of a queue.
 pub(super) struct PollOrder {
@@ -61,6 +67,7 @@ fn sort_key(
     availability: Availability,
     distance: Distance,
     wait: Duration,
+    local_preference: Duration,
     fair: bool,
 ) -> impl Ord {
     let is_preferred = distance == Distance::Local && !fair;
@@ -72,7 +79,7 @@ fn sort_key(
     };
     let urgency = match distance {
         _ if fair => Duration::ZERO,
-        Distance::Local => wait.saturating_add(LOCAL_PREFERENCE),
+        Distance::Local => wait.saturating_add(local_preference),
         Distance::Remote | Distance::Leaderless => wait,
     };
     let is_leaderless = distance == Distance::Leaderless;
@@ -105,6 +112,8 @@ impl Gateway {
         let turns = &self.dispatch.turns;
         let turn = turns.take(queue.id, queue.partition_count, &*self.entropy);
         let mut partitions: Vec<_> = self.rotated(queue, turn.partition.into()).collect();
+        let members = self.cluster.membership.get();
+        let preference = local_preference(members.active().take(partitions.len()).count());
         let mut to_verify = None;
         partitions.sort_by_cached_key(|partition| {
             let mut availability = self.availability(queue, *partition);
@@ -127,7 +136,7 @@ impl Gateway {
                 (Availability::Nothing, _) | (_, Err(_)) => Duration::ZERO,
                 (_, Ok(shard)) => shard.readiness(*partition).wait_time(*partition),
             };
-            sort_key(availability, distance, wait, turn.is_fair)
+            sort_key(availability, distance, wait, preference, turn.is_fair)
         });
         PollOrder {
             partitions,
@@ -194,7 +203,13 @@ mod tests {
         });
         let mut pairs: Vec<_> = pairs.collect();
         pairs.sort_by_cached_key(|(distance, availability)| {
-            sort_key(*availability, *distance, Duration::ZERO, fair)
+            sort_key(
+                *availability,
+                *distance,
+                Duration::ZERO,
+                local_preference(3),
+                fair,
+            )
         });
         pairs
     }
@@ -230,15 +245,29 @@ mod tests {
             (Leaderless, Nothing),
         ];
         assert_eq!(poll_order(true), expected);
-        let key = |distance, wait| sort_key(Messages, distance, wait, true);
+        let key = |distance, wait| sort_key(Messages, distance, wait, local_preference(3), true);
         assert!(key(Local, Duration::ZERO) == key(Remote, Duration::MAX));
     }
 
     #[test]
     fn a_remote_partition_comes_first_once_it_has_waited_much_longer() {
-        let key = |it, distance, ms| sort_key(it, distance, Duration::from_millis(ms), false);
+        let key = |it, distance, ms| {
+            sort_key(
+                it,
+                distance,
+                Duration::from_millis(ms),
+                local_preference(3),
+                false,
+            )
+        };
         assert!(key(Messages, Local, 1_000) < key(Messages, Remote, 1_250));
         assert!(key(Messages, Remote, 1_251) < key(Messages, Local, 1_000));
         assert!(key(Messages, Local, 0) < key(NoisyOnly, Remote, 60_000));
+    }
+
+    #[test]
+    fn the_preference_for_local_partitions_grows_with_the_number_of_leaders() {
+        let milliseconds = [1, 3, 5, 9].map(|count| local_preference(count).as_millis());
+        assert_eq!(milliseconds, [250, 250, 500, 1_000]);
     }
 }
