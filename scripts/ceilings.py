@@ -20,6 +20,7 @@ from pathlib import Path
 WARM_UP_SECONDS = 5
 SECONDS = 15
 SAMPLES_PER_SECOND = 499
+ATTEMPTS_MAX = 3
 # Fewer samples than this give an error of more than a third.
 SAMPLES_MIN = 10
 
@@ -68,8 +69,12 @@ def measure(arguments: list[str], profile: Path) -> float:
         pids = os.environ["SQUORUM_SERVER_PIDS"]
         sampling = ["-e", "cpu-clock", "-F", str(SAMPLES_PER_SECOND), "--call-graph", "dwarf,24576"]
         record = ["perf", "record", "-q", "-m", "8M", *sampling, "-p", pids, "-o", str(profile)]
-        subprocess.run([*record, "sleep", str(SECONDS)], check=True)
+        # `perf` fails immediately if a thread exits while it attaches to the nodes.
+        attempts = (subprocess.run([*record, "sleep", str(SECONDS)]) for _ in range(ATTEMPTS_MAX))
+        is_recorded = any(attempt.returncode == 0 for attempt in attempts)
         output, _ = load.communicate()
+    if not is_recorded:
+        sys.exit("error: perf could not profile the nodes")
     if load.returncode != 0:
         sys.exit("error: the benchmark failed")
     return float(json.loads(output)["messages_per_second"])
