@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import statistics
 import time
 
 import pytest
@@ -111,4 +112,7 @@ def test_a_backlog_from_three_zones_is_delivered_in_nearly_its_order(make_large_
     assert [attempt for probe in probes for attempt in probe.failures()] == []
     assert len(sent_at_ms) == sum(len(probe.attempts) for probe in probes)
     assert backlog > 500
+    # A send to another node's partition would take two round trips.
+    for probe in probes:
+        assert statistics.median(it.ended - it.started for it in probe.attempts) < 0.02
     assert overtaken_ms < 1000

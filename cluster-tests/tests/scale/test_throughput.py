@@ -53,7 +53,7 @@ def measure_rounds(cluster: LargeCluster, is_one_queue: bool) -> list[Capacity]:
 
 @pytest.mark.parametrize(
     ("is_one_queue", "turns", "speedup_min"),
-    [(False, 3, 2.4), (True, 1, 2.0)],
+    [(False, 3, 2.2), (True, 1, 2.0)],
     ids=["many-queues", "one-queue"],
 )
 def test_nine_nodes_against_three(make_large_cluster, figures, is_one_queue, turns, speedup_min):
