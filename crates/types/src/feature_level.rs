@@ -97,6 +97,8 @@ pub enum Feature {
     /// A gateway sends to the partition with the nearest leader. An older gateway would let the
     /// backlogs of distant partitions starve.
     NearestPartition,
+    /// Undoing a receive keeps a visibility timeout that was set with an older receipt handle.
+    OlderHandleChanges,
 }
 
 impl Feature {
@@ -136,7 +138,7 @@ impl Feature {
             | Feature::GuardedMembership
             | Feature::MaxRoundTrip => 13,
             Feature::Repair => 14,
-            Feature::NearestPartition => 15,
+            Feature::NearestPartition | Feature::OlderHandleChanges => 15,
         }
     }
 

@@ -56,6 +56,8 @@ fn change_one<T: Txn>(
     let is_recorded = has_leases && current && !change.is_lease;
     delivery.is_visibility_changed |= is_recorded;
     if change.visibility_timeout_ms > 0 {
+        delivery.is_hidden_by_older_handle |=
+            !current && Feature::OlderHandleChanges.is_enabled_at(step.feature_level);
         // In a standard queue, the message may be visible at this point, because its old timeout
         // has expired and no consumer has received it since. If so, this call hides it again.
         partition.hide_until(step, reference.seq, delivery, deadline.0)?;

@@ -88,6 +88,7 @@ impl Partition {
         );
         let was_deferred = std::mem::take(&mut delivery.is_deferred);
         let was_changed = std::mem::take(&mut delivery.is_visibility_changed);
+        delivery.is_hidden_by_older_handle = false;
         if (was_deferred || was_changed) && delivery.receive_count == 0 {
             delivery.first_received_at_ms = now;
         }
@@ -219,6 +220,7 @@ impl Partition {
         // Invalidate the receipt handle by resetting the delivery number to 0, which no handle
         // uses.
         delivery.delivery_number = 0;
+        delivery.is_visibility_changed |= std::mem::take(&mut delivery.is_hidden_by_older_handle);
         if delivery.is_visibility_changed {
             self.put_delivery(step, seq, &delivery);
             return Ok(());

@@ -55,7 +55,7 @@ pub(crate) struct History {
     partitions: BTreeMap<PartitionKey, PartitionHistory>,
     sessions: BTreeMap<u64, SessionHistory>,
     last_delivery_number: u64,
-    has_leases: bool,
+    feature_level: u32,
 }
 
 impl History {
@@ -181,7 +181,7 @@ impl History {
             }
             (Operation::OpenSession(_), Kind::Done(_)) => Ok(()),
             (Operation::RaiseFeatureLevel(raise), Kind::Done(_)) => {
-                self.has_leases |= Feature::LeaseHandles.is_enabled_at(raise.level);
+                self.feature_level = self.feature_level.max(raise.level);
                 Ok(())
             }
             (Operation::Tick(tick), Kind::Done(_)) => {
@@ -395,7 +395,12 @@ impl History {
                 ));
             }
             let deadline_ms = self.clock_ms + change.visibility_timeout_ms;
-            if self.has_leases {
+            if change.visibility_timeout_ms > 0
+                && Feature::OlderHandleChanges.is_enabled_at(self.feature_level)
+            {
+                message.hidden_with(reference.delivery_number);
+            }
+            if Feature::LeaseHandles.is_enabled_at(self.feature_level) {
                 let number = reference.delivery_number;
                 message.changed_with_leases(number, change.is_lease, deadline_ms)?;
             } else {

@@ -108,6 +108,34 @@ fn an_undone_receive_keeps_the_timeout_of_the_handler_and_does_not_count() {
 }
 
 #[test]
+fn an_undone_receive_keeps_the_timeout_of_an_older_handle() {
+    let level = Feature::OlderHandleChanges.level();
+    for (level, expected_ms) in [(level, 12_000), (level - 1, 0)] {
+        let mut scenario = scenario(false, level);
+        let older = reference(next_delivery(&mut scenario).1);
+        scenario.now_ms += LEASE_MS;
+        let receive_number = scenario.next_number();
+        scenario.run_together(vec![
+            receive(1, LEASE_MS),
+            change(older, 12_000, false),
+            Operation::Release(proto::Release { receive_number }),
+        ]);
+        let (waited_ms, delivered) = next_delivery(&mut scenario);
+        assert_eq!((waited_ms, delivered.receive_count), (expected_ms, 2));
+    }
+}
+
+#[test]
+fn an_older_handle_does_not_end_the_extensions_of_a_lease() {
+    let mut scenario = scenario(false, Feature::OlderHandleChanges.level());
+    let older = reference(next_delivery(&mut scenario).1);
+    let leased = reference(next_delivery(&mut scenario).1);
+    scenario.run(change(older, RETRY_MS, false));
+    scenario.run(change(leased, 12_000, true));
+    assert_eq!(next_delivery(&mut scenario).0, 12_000);
+}
+
+#[test]
 fn the_previous_feature_level_does_not_record_changes() {
     let mut scenario = scenario(false, LEVEL - 1);
     change_and_undo(&mut scenario, 12_000);
@@ -127,7 +155,8 @@ fn the_encodings_are_stable() {
     assert_eq!(change.encode_to_vec(), [0x18, 1]);
     let row = proto::DeliveryRow {
         is_visibility_changed: true,
+        is_hidden_by_older_handle: true,
         ..Default::default()
     };
-    assert_eq!(row.encode_to_vec(), [0xa8, 1, 1]);
+    assert_eq!(row.encode_to_vec(), [0xa8, 1, 1, 0xb0, 1, 1]);
 }

@@ -125,6 +125,7 @@ fn deliveries_and_records() {
         tenant: 0,
         is_deferred: false,
         is_visibility_changed: false,
+        is_hidden_by_older_handle: false,
     };
     check(
         "DeliveryRow",

@@ -32,6 +32,8 @@ pub(super) struct MessageHistory {
     is_in_doubt: bool,
     /// Whether the last delivery's receipt handle has changed the visibility timeout.
     is_visibility_changed: bool,
+    /// Whether an earlier delivery's receipt handle has hidden the message since the last delivery.
+    is_hidden_by_older_handle: bool,
     pub(super) removed: bool,
     pub(super) may_have_expired: bool,
 }
@@ -51,6 +53,7 @@ impl MessageHistory {
             receive_count: 0,
             is_in_doubt: false,
             is_visibility_changed: false,
+            is_hidden_by_older_handle: false,
             removed: false,
             may_have_expired: false,
         }
@@ -100,6 +103,7 @@ impl MessageHistory {
             return Err(format!("unexpected receive count {count}: {self:?}"));
         }
         (self.receive_count, self.is_visibility_changed) = (count, false);
+        self.is_hidden_by_older_handle = false;
         self.delivery = Some(Delivery {
             number: delivered.delivery_number,
             holders: BTreeSet::from([receive]),
@@ -153,6 +157,12 @@ impl MessageHistory {
         Ok(())
     }
 
+    /// Records a nonzero timeout on a shard that keeps the changes of older handles.
+    pub(super) fn hidden_with(&mut self, delivery_number: u64) {
+        let latest = self.delivery.as_ref().map(|it| it.number);
+        self.is_hidden_by_older_handle |= latest != Some(delivery_number);
+    }
+
     /// Records a visibility change. The message is now hidden until `deadline_ms`, no matter which
     /// consumer holds it.
     pub(super) fn changed(&mut self, deadline_ms: u64) -> Result<(), String> {
@@ -200,7 +210,8 @@ impl MessageHistory {
         } else {
             self.receive_count -= 1;
             self.delivery = None;
-            if keeps_timeout {
+            self.is_visibility_changed |= self.is_hidden_by_older_handle;
+            if keeps_timeout || self.is_hidden_by_older_handle {
                 self.visible_at_ms = deadline_ms;
             }
         }

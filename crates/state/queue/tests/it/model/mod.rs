@@ -429,11 +429,13 @@ impl Model {
     }
 
     fn change_visibility(&mut self, change: &proto::ChangeVisibility) -> proto::Outcome {
-        let (clock_ms, has_leases) = (self.clock_ms(), self.feature_level >= 12);
+        let (clock_ms, level) = (self.clock_ms(), self.feature_level);
         match self.partition(&change.partition, change.version) {
-            Ok((partition, queue, _)) => results(change.changes.iter().map(|one| {
-                partition.change_visibility(clock_ms, queue.settings.fifo, has_leases, one)
-            })),
+            Ok((partition, queue, _)) => {
+                results(change.changes.iter().map(|one| {
+                    partition.change_visibility(clock_ms, queue.settings.fifo, level, one)
+                }))
+            }
             Err(outcome) => outcome,
         }
     }

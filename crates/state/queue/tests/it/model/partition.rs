@@ -51,6 +51,7 @@ pub(crate) struct Message {
     /// Whether the last delivery's receipt handle has changed the visibility timeout. Undoing that
     /// delivery leaves this set, and the message then counts as delivered although its count is 0.
     pub(crate) is_visibility_changed: bool,
+    pub(crate) is_hidden_by_older_handle: bool,
     /// The partition that the message was transferred from, if any.
     pub(crate) source: Option<proto::Partition>,
 }
@@ -292,6 +293,7 @@ impl Partition {
             first_received_at_ms: 0,
             received_at_ms: 0,
             is_visibility_changed: false,
+            is_hidden_by_older_handle: false,
             source: None,
         });
         proto::SentMessage {
@@ -429,6 +431,7 @@ impl Partition {
         }
         message.receive_count += 1;
         message.is_visibility_changed = false;
+        message.is_hidden_by_older_handle = false;
         message.received_at_ms = clock_ms;
         message.delivery_number = *context.next_number;
         *context.next_number += 1;
@@ -479,9 +482,10 @@ impl Partition {
         &mut self,
         clock_ms: u64,
         fifo: bool,
-        has_leases: bool,
+        feature_level: u32,
         change: &proto::VisibilityChange,
     ) -> proto::EntryResult {
+        let has_leases = feature_level >= 12;
         let delivery = change.delivery.as_ref().unwrap();
         let Some(at) = self.position_of(delivery.seq) else {
             return proto::EntryResult::NotAvailable;
@@ -503,6 +507,7 @@ impl Partition {
         }
         message.is_visibility_changed |= has_leases && is_latest && !is_lease;
         if change.visibility_timeout_ms > 0 {
+            message.is_hidden_by_older_handle |= feature_level >= 15 && !is_latest;
             self.put_in_flight(at, deadline_ms);
         } else if in_flight {
             self.make_visible_again(at, fifo);
@@ -541,6 +546,7 @@ impl Partition {
             }
             message.delivery_number = 0;
             message.receive_count -= 1;
+            message.is_visibility_changed |= message.is_hidden_by_older_handle;
             if message.is_visibility_changed {
                 continue;
             }
