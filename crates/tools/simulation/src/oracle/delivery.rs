@@ -2,7 +2,7 @@
 //! time.
 
 use super::{OracleOptions, Rule, Violation, earliest_end_ms};
-use crate::history::{Message, QueueNumber, Tag};
+use crate::history::{Message, QueueNumber, Received, Tag};
 
 pub(super) fn check(
     (queue, Tag(tag)): (QueueNumber, Tag),
@@ -45,7 +45,9 @@ pub(super) fn check(
             let earlier_ms = earlier.interval.ended_ms;
             let end_ms = earliest_end_ms(earlier, message, later_ms);
             let other_end_ms = earliest_end_ms(later, message, earlier_ms);
-            let is_early = later_ms + rules.clock_skew_ms < end_ms;
+            let is_early = later_ms + rules.clock_skew_ms < end_ms
+                && !(rules.discards_late_changes
+                    && is_changed_late(earlier, message, later_ms, rules));
             if is_early && earlier_ms + rules.clock_skew_ms < other_end_ms {
                 let text = format!(
                     "message {tag} of queue {queue} was received at {} ms and again at \
@@ -60,4 +62,21 @@ pub(super) fn check(
         }
     }
     violations
+}
+
+/// Returns `true` if, by `until_ms`, a delivery from a standard queue may have ended before one of its
+/// visibility changes was applied.
+fn is_changed_late(
+    received: &Received,
+    message: &Message<'_>,
+    until_ms: u64,
+    rules: &OracleOptions,
+) -> bool {
+    let changes = message.changes.get(received.handle.as_str());
+    let mut intervals = changes.into_iter().flatten().map(|it| it.interval);
+    received.group.is_none()
+        && intervals.any(|it| {
+            let end_ms = earliest_end_ms(received, message, it.began_ms.saturating_sub(1));
+            it.began_ms <= until_ms && end_ms <= it.ended_ms.min(until_ms) + rules.clock_skew_ms
+        })
 }

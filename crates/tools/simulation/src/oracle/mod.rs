@@ -46,6 +46,9 @@ impl fmt::Display for Violation {
 pub struct OracleOptions {
     /// Whether a log entry may move only about one message to another queue.
     pub(crate) has_low_move_limit: bool,
+    /// Whether the run starts below `Feature::OlderHandleChanges`, where undoing a receive discards a
+    /// visibility change that followed the end of an earlier delivery.
+    pub(crate) discards_late_changes: bool,
     /// How far a delay or timeout may be off before we report a violation.
     pub clock_skew_ms: u64,
     /// Maximum time that a long poll may take to notice that a message is available.

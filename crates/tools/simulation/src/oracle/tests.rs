@@ -12,6 +12,7 @@ use crate::history::{
 
 const OPTIONS: OracleOptions = OracleOptions {
     has_low_move_limit: false,
+    discards_late_changes: false,
     clock_skew_ms: 20,
     find_ms: 500,
     visibility_timeout_ms_max: 2_000,
@@ -224,6 +225,25 @@ fn a_previous_consumer_may_end_the_visibility_timeout() {
         let sends = vec![sent(1, 0, group)];
         let history = history(sends, vec![first, second, third], vec![change, delete]);
         assert_eq!(broken(&history), expected);
+    }
+}
+
+#[test]
+fn only_an_old_feature_level_may_discard_a_late_extension() {
+    let old_level = OracleOptions {
+        discards_late_changes: true,
+        ..OPTIONS
+    };
+    for (changed_ms, is_late) in [(1_000, false), (2_200, true)] {
+        let (first, second) = (received(1, 1, 100, None), received(1, 2, 2_300, None));
+        let extension = Change::VisibilityTimeout { ms: 2_000 };
+        let changes = vec![
+            changed(&first, changed_ms, extension, ChangeOutcome::Done),
+            deleted(&second, 2_400),
+        ];
+        let history = history(vec![sent(1, 0, None)], vec![first, second], changes);
+        assert_eq!(broken(&history), [Rule::Early]);
+        assert_eq!(check(&history, &old_level).is_empty(), is_late);
     }
 }
 
