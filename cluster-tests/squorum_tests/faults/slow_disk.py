@@ -54,8 +54,12 @@ def trace(thread: Path, fault: str) -> subprocess.Popen:
 
 
 def syncing_threads(node: Node, names: tuple[str, ...]) -> list[Path]:
-    tasks = Path(f"/proc/{node.pid}/task").iterdir()
-    found = [task for task in tasks if (task / "comm").read_text().startswith(names)]
+    found = []
+    for task in Path(f"/proc/{node.pid}/task").iterdir():
+        # Other threads, such as those of the blocking pool, can exit after they were listed.
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            if (task / "comm").read_text().startswith(names):
+                found.append(task)
     assert found, "no thread has the name of one that syncs"
     return found
 

@@ -13,12 +13,15 @@ from squorum_tests.size import LONG, seed, size
 from squorum_tests.workloads.profile import Profile
 from squorum_tests.workloads.workload import judge, running
 
-SYNC_MILLISECONDS = [10, 30, 50, 100, 250, 500] if LONG else [100]
+# The short form shares the CPU with other tests, which can stall a node for longer than the default
+# election timeout. It therefore lengthens the election timeout and the sync time by the same factor.
+MAX_ROUND_TRIP_MS, SCALE = (100, 1.0) if LONG else (400, 4.5)
+SYNC_MILLISECONDS = [10, 30, 50, 100, 250, 500] if LONG else [round(100 * SCALE)]
 SLOW_NODES = [1, 2, 3] if LONG else [3]
 # Before a node dies, and after there are leaders again.
 STEADY_SECONDS = size(4.0, 15.0)
 SYNCS_WITHOUT_LEADER_MAX = 20
-SECONDS_WITHOUT_LEADER_MAX = 1.0
+SECONDS_WITHOUT_LEADER_MAX = 1.0 * SCALE
 ELECTED_SECONDS_MAX = 60.0
 POLL_SECONDS = 0.02
 QUIET = {"producers": 1, "consumers": 1, "send_period_seconds": 0.1}
@@ -27,6 +30,13 @@ pytestmark = [
     pytest.mark.timeout(600),
     pytest.mark.skipif(shutil.which("strace") is None, reason="strace is not installed"),
 ]
+
+
+@pytest.fixture
+def cluster(make_cluster):
+    made = make_cluster(arguments=("--max-round-trip-ms", str(MAX_ROUND_TRIP_MS)))
+    made.start()
+    return made
 
 
 @pytest.mark.parametrize("slow_nodes", SLOW_NODES)
