@@ -3,6 +3,7 @@ only speak the protocol; own nodes for tests that break something. Every test fa
 logged an ERROR line or a panic that was not expected."""
 
 import contextlib
+import logging
 import os
 import random
 import re
@@ -25,6 +26,8 @@ NODES: pytest.StashKey[list[Node]] = pytest.StashKey()
 
 
 def pytest_configure(config):
+    # A client with many threads warns about every extra connection, which buries the failure report.
+    logging.getLogger("urllib3.connectionpool").setLevel(logging.ERROR)
     if config.getoption("--squorum-encrypted"):
         encryption.turn_on(binary("squorum", "SQUORUM_BINARY"))
     access_keys.is_secured = config.getoption("--squorum-secured")

@@ -5,7 +5,7 @@ import random
 import threading
 import time
 import zlib
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 from botocore.awsrequest import AWSPreparedRequest
@@ -34,10 +34,15 @@ def send_burst(queue: Queue, prefix: str, **members: str) -> list[str]:
     tags = [[f"{prefix}-{batch}-{it}" for it in range(10)] for batch in range(BURST_BATCHES)]
     body, barrier = body_of("", BURST_BYTES), threading.Barrier(BURST_BATCHES, timeout=60)
 
+    def with_last_byte_delayed(content: bytes) -> Iterator[bytes]:
+        yield content[:-1]
+        barrier.wait()
+        yield content[-1:]
+
     def wait_for_others(request: AWSPreparedRequest, **_details: object) -> None:
-        # Signing takes longer than a commit, so the requests would otherwise not overlap.
+        # Signing and uploading take longer than a commit, so the requests would otherwise not overlap.
         if b"attempt=1" in request.headers["amz-sdk-request"]:
-            barrier.wait()
+            request.body = with_last_byte_delayed(request.body)
 
     def send(batch: int) -> None:
         entries = [{"Id": tag, "MessageBody": tag + body, **members} for tag in tags[batch]]
