@@ -3,6 +3,7 @@
 import time
 
 import pytest
+from botocore.exceptions import ClientError
 
 from squorum_tests.nodes.cluster import verdict_of
 from squorum_tests.nodes.leaders import wait_for_meta_leader
@@ -19,6 +20,7 @@ NOTICED_SECONDS = 3.0
 # At once; in the short form, far less than the five seconds for which a node holds what may still be
 # served.
 REFUSED_SECONDS_MAX = size(4.0, 1.0)
+RETRY_PAUSE_SECONDS = 1.0
 BACK_SECONDS_MAX = 5.0
 BALANCED_DEADLINE_SECONDS = 60.0
 REQUESTS = {
@@ -52,6 +54,14 @@ def assert_refuses_all(place, url: str) -> None:
         assert took <= REFUSED_SECONDS_MAX, f"{action} took {took:.1f} s"
 
 
+def assert_boto3_pauses_between_retries(endpoint: str, url: str) -> None:
+    queue = Queue(client.sqs_of_users(endpoint), url)
+    started = time.monotonic()
+    with pytest.raises(ClientError, match="ServiceUnavailable"):
+        queue.send("body")
+    assert time.monotonic() - started >= RETRY_PAUSE_SECONDS
+
+
 def test_last_node_alive_refuses_at_once(cluster, url):
     cluster.kill(1, 2)
     time.sleep(NOTICED_SECONDS)
@@ -60,6 +70,7 @@ def test_last_node_alive_refuses_at_once(cluster, url):
     assert verdict_of(last) == "no-quorum"
     assert last.admin_get("/health/ready")[0] == 503
     assert last.admin_get("/health/live")[0] == 200
+    assert_boto3_pauses_between_retries(last.endpoint, url)
 
     with SendProbe(last.place, url, timeout_seconds=0.5) as probe:
         started = time.monotonic()
