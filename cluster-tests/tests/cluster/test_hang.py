@@ -11,11 +11,13 @@ from botocore.exceptions import BotoCoreError, ClientError
 from squorum_tests.faults.slow_disk import syncs_take
 from squorum_tests.sqs import client
 from squorum_tests.variants import long_variant
+from squorum_tests.workloads.probe import SendProbe
 from squorum_tests.workloads.scenarios import survive_hang
 
 pytestmark = pytest.mark.timeout(900)
 # A disk that takes half a minute for a sync ends its node.
 SUSPENDED_SECONDS = 33
+PAUSED_SECONDS = 1.2
 SYNC_SECONDS = 0.05
 SENDERS = 6
 
@@ -31,6 +33,21 @@ def test_paused_node(cluster, figures):
 )
 def test_cut_off_node(cluster, index, cut, figures):
     survive_hang(cluster, index, getattr(cluster, cut), lambda _: cluster.heal(), figures)
+
+
+def test_a_short_pause_of_all_nodes_fails_no_request(cluster):
+    """Each node resumes without having heard from the others for longer than the liveness timeout."""
+    url = client.sqs_of_users(cluster.endpoints[0]).create_queue(QueueName="paused")["QueueUrl"]
+    with SendProbe(cluster.places[0], url) as probe:
+        probe.wait_for_success(time.monotonic())
+        for index in range(3):
+            cluster.pause(index)
+        time.sleep(PAUSED_SECONDS)
+        # The probed node resumes last, so that its peers are ready to respond.
+        for index in reversed(range(3)):
+            cluster.resume(index)
+        probe.wait_for_success(time.monotonic())
+    assert probe.failures() == []
 
 
 def test_machine_is_suspended(cluster):

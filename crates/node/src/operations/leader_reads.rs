@@ -116,8 +116,8 @@ impl Gateway {
                     return Ok(response);
                 }
             }
-            if self.cluster.view.is_cut_off() || !shard.is_available() || Instant::now() >= deadline
-            {
+            let is_cut_off = self.cluster.view.remains_cut_off().await;
+            if is_cut_off || !shard.is_available() || Instant::now() >= deadline {
                 return Err(unavailable("could not reach the leader of the shard"));
             }
             shard.search_leader();

@@ -122,7 +122,7 @@ impl Route {
         if submission.started_at.elapsed() >= LEASE_WAIT_MAX {
             batch.fresh_receives.clear();
         }
-        if let Some(error) = self.lack_of_majority() {
+        if let Some(error) = self.lack_of_majority().await {
             metrics.batches_abandoned.increment();
             return Some(Err(error));
         }
@@ -143,8 +143,8 @@ impl Route {
         None
     }
 
-    fn lack_of_majority(&self) -> Option<RouteError> {
-        if self.link.context.view.is_cut_off() {
+    async fn lack_of_majority(&self) -> Option<RouteError> {
+        if self.link.context.view.remains_cut_off().await {
             return Some(RouteError::CutOff);
         }
         (!self.link.is_available()).then_some(RouteError::ShardUnavailable)

@@ -194,7 +194,10 @@ impl Gateway {
     ) -> Result<Delivery, ServiceError> {
         if params.is_short_poll {
             let found = self.try_partitions(queue, partitions, params, true).await?;
-            return found.map_or_else(|| self.check_majority().map(|()| Delivery::empty()), Ok);
+            if found.is_none() {
+                self.check_majority().await?;
+            }
+            return Ok(found.unwrap_or_else(Delivery::empty));
         }
         if self.disks.standby.is_on() {
             return Box::pin(self.poll_leaders(queue, partitions, params, deadline)).await;

@@ -89,7 +89,7 @@ impl Gateway {
                 }
             }
         }
-        self.check_majority().map(|()| None)
+        self.check_majority().await.map(|()| None)
     }
 
     /// Waits for the result of a receive that a send has proposed on behalf of this poll.
@@ -137,7 +137,7 @@ impl Gateway {
             if let Some(delivery) = self.try_partitions(queue, partitions, params, true).await? {
                 return Ok(delivery);
             }
-            self.check_majority()?;
+            self.check_majority().await?;
             if Instant::now() >= deadline || *self.dispatch.draining.borrow() {
                 return Ok(Delivery::empty());
             }
@@ -147,8 +147,8 @@ impl Gateway {
 
     /// Fails if this node cannot reach a majority. A partitioned node must not report that a queue
     /// is empty, because its replicas may be stale.
-    pub(super) fn check_majority(&self) -> Result<(), ServiceError> {
-        match self.cluster.view.is_cut_off() {
+    pub(super) async fn check_majority(&self) -> Result<(), ServiceError> {
+        match self.cluster.view.remains_cut_off().await {
             true => Err(unavailable(NO_MAJORITY)),
             false => Ok(()),
         }

@@ -290,7 +290,7 @@ impl MetaHandle {
                 Err(SubmitError::Stopped) => return Err(unavailable("node is stopping")),
                 Err(error) => error,
             };
-            if self.view.is_cut_off() {
+            if self.view.remains_cut_off().await {
                 return Err(unavailable(
                     "this node cannot reach a majority of the cluster",
                 ));

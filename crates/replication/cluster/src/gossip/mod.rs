@@ -119,6 +119,7 @@ impl Gossip {
         let mut closed_at = Instant::now();
         loop {
             ticks.tick().await;
+            self.view.tick();
             self.view.publish_alive();
             self.clocks.check_for_jumps();
             if self.view.policy().has_sparse_gossip {

@@ -12,10 +12,13 @@
 //!    still reaches it.
 //! 4. A member is unreachable after the silence of [`TimeLimits::liveness`]. A cluster of more than
 //!    five members polls less often, and extends this time by the difference.
+//! 5. A node that was paused has heard from no member. It is cut off, but its requests wait for one
+//!    more poll before they fail.
 
 mod candidates;
 mod observation;
 mod pace;
+mod pauses;
 mod progress;
 mod refresh;
 mod table;
@@ -31,10 +34,14 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
 pub(crate) use self::pace::{POLL_INTERVAL, Pace};
+use self::pauses::Pauses;
 pub use self::progress::Frontier;
 use self::table::MemberTable;
 use super::fitness::Fitness;
 use super::report::NodeReport;
+
+/// How often a request checks for responses while a resumed node polls its peers.
+const RECHECK_INTERVAL: Duration = Duration::from_millis(10);
 
 /// This node's view of which members are alive. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -51,6 +58,7 @@ struct Inner {
     created_at: Instant,
     // This lock is held only briefly and never across an await point.
     members: Mutex<MemberTable>,
+    pauses: Mutex<Pauses>,
     alive: watch::Sender<BTreeSet<NodeId>>,
     /// The IDs of all members except this node.
     others: watch::Sender<BTreeSet<NodeId>>,
@@ -111,6 +119,7 @@ impl ClusterView {
                     limits,
                     ..MemberTable::default()
                 }),
+                pauses: Mutex::default(),
                 alive: watch::Sender::new(BTreeSet::from([node])),
                 others: watch::Sender::default(),
                 is_removed: watch::Sender::new(false),
@@ -286,16 +295,40 @@ impl ClusterView {
         self.cut_off_at().is_some_and(|at| at <= Instant::now())
     }
 
-    /// Waits until this node [is cut off](Self::is_cut_off).
+    /// Like [`Self::is_cut_off`], but a node that has just resumed from a pause first waits for the
+    /// result of polling its peers. Use this to decide whether a request fails.
+    pub async fn remains_cut_off(&self) -> bool {
+        while self.is_cut_off() {
+            if self.gives_up_at().is_some_and(|at| at <= Instant::now()) {
+                return true;
+            }
+            tokio::time::sleep(RECHECK_INTERVAL).await;
+        }
+        false
+    }
+
+    /// Waits until this node [remains cut off](Self::remains_cut_off).
     pub async fn cut_off(&self) {
         // Check the deadline again after sleeping, because a response may have extended it.
         loop {
-            match self.cut_off_at() {
+            match self.gives_up_at() {
                 Some(at) if at <= Instant::now() => return,
                 Some(at) => sleep_until(at).await,
                 None => return std::future::pending().await,
             }
         }
+    }
+
+    /// Returns the time at which requests fail if no further responses arrive.
+    fn gives_up_at(&self) -> Option<Instant> {
+        let resumed_at = self.inner.pauses.lock().resumed_at(Instant::now());
+        let polled_at = resumed_at.map(|at| at + self.inner.limits.poll());
+        self.cut_off_at().map(|at| at.max(polled_at.unwrap_or(at)))
+    }
+
+    /// Records that this process is running. Must be called once per [`POLL_INTERVAL`].
+    pub(super) fn tick(&self) {
+        self.inner.pauses.lock().tick(Instant::now());
     }
 
     /// Returns the time at which this node will be cut off if no further responses arrive, or

@@ -86,6 +86,34 @@ async fn a_node_is_cut_off_a_second_after_it_last_reached_a_majority() {
     assert!(!view.is_cut_off());
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_resumed_node_waits_for_one_poll_before_requests_fail() {
+    for (response_ms, expected) in [(150, (false, 150)), (600, (true, 500))] {
+        let view = view(1, &[1, 2, 3]);
+        view.tick();
+        advance(3_000).await;
+        assert!(view.is_cut_off());
+        let resumed_at = Instant::now();
+        let gossip = async {
+            for elapsed_ms in (50..).step_by(50) {
+                tokio::time::sleep(Duration::from_millis(50)).await;
+                view.tick();
+                if elapsed_ms == response_ms {
+                    respond(&view, 2);
+                }
+            }
+        };
+        let remains_cut_off = tokio::select! {
+            biased;
+            () = gossip => unreachable!(),
+            () = view.cut_off() => true,
+            remains = view.remains_cut_off() => remains,
+        };
+        let waited_ms = resumed_at.elapsed().as_millis();
+        assert_eq!((remains_cut_off, waited_ms), expected);
+    }
+}
+
 /// Simulates a paused process that reads a buffered response long after it sent the request.
 #[tokio::test(start_paused = true)]
 async fn a_delayed_response_does_not_make_a_member_alive() {
