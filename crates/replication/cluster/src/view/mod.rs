@@ -40,7 +40,7 @@ use self::table::MemberTable;
 use super::fitness::Fitness;
 use super::report::NodeReport;
 
-/// How often a request checks for responses while a resumed node polls its peers.
+/// The interval at which a request checks for responses while a resumed node polls its peers.
 const RECHECK_INTERVAL: Duration = Duration::from_millis(10);
 
 /// This node's view of which members are alive. Cheap to clone.
