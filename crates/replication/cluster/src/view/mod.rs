@@ -298,8 +298,10 @@ impl ClusterView {
     /// Like [`Self::is_cut_off`], but a node that has just resumed from a pause first waits for the
     /// result of polling its peers. Use this to decide whether a request fails.
     pub async fn remains_cut_off(&self) -> bool {
+        let mut deadline = None;
         while self.is_cut_off() {
-            if self.gives_up_at().is_some_and(|at| at <= Instant::now()) {
+            deadline = deadline.or_else(|| self.gives_up_at());
+            if deadline.is_some_and(|at| at <= Instant::now()) {
                 return true;
             }
             tokio::time::sleep(RECHECK_INTERVAL).await;

@@ -11,7 +11,7 @@ const GAP_MAX: Duration = POLL_INTERVAL.saturating_mul(2);
 
 #[derive(Debug, Default)]
 pub(super) struct Pauses {
-    /// The last time at which the process was known to run, or `None` before the first tick.
+    /// The last time at which the process was known to run, or `None` until the next tick.
     running_at: Option<Instant>,
     resumed_at: Option<Instant>,
 }
@@ -27,7 +27,8 @@ impl Pauses {
     /// the first tick that follows it.
     pub(super) fn resumed_at(&mut self, now: Instant) -> Option<Instant> {
         if self.running_at.is_some_and(|at| now > at + GAP_MAX) {
-            (self.running_at, self.resumed_at) = (Some(now), Some(now));
+            // The ticks end at shutdown, which must not count as an endless series of pauses.
+            (self.running_at, self.resumed_at) = (None, Some(now));
         }
         self.resumed_at
     }

@@ -114,6 +114,17 @@ async fn a_resumed_node_waits_for_one_poll_before_requests_fail() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn requests_fail_after_the_ticks_have_ended() {
+    let view = view(1, &[1, 2, 3]);
+    view.tick();
+    advance(3_000).await;
+    let limit = Duration::from_secs(1);
+    assert!(tokio::time::timeout(limit, view.cut_off()).await.is_ok());
+    let remains = tokio::time::timeout(limit, view.remains_cut_off()).await;
+    assert_eq!(remains, Ok(true));
+}
+
 /// Simulates a paused process that reads a buffered response long after it sent the request.
 #[tokio::test(start_paused = true)]
 async fn a_delayed_response_does_not_make_a_member_alive() {
