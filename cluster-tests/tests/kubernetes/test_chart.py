@@ -43,6 +43,8 @@ def test_documented_values_pass_lint(tmp_path, name):
         ("maxRoundTripMs=501", "maxRoundTripMs"),
         ("backup.enabled=true", "exactly one of"),
         ("backup.enabled=true,backup.s3.url=s3://a", "requires backup.s3.secretName"),
+        ("backup.secretName=a", "backup.secretName requires authentication.secretName"),
+        ("backup.secretName=a,authentication.secretName=a", "holds the root key"),
         ("authentication.serviceAccounts.enabled=true", "requires authentication.secretName"),
         ("podMonitor.enabled=true,authentication.secretName=a", "podMonitor.secretName"),
     ],
@@ -67,6 +69,44 @@ def test_the_nodes_get_the_maximum_round_trip(tmp_path):
     assert setting % 500 in render(tmp_path, only, "--set=maxRoundTripMs=500")
     # The values of a release that an older chart installed do not have the key.
     assert "ROUND_TRIP" not in render(tmp_path, only, "--set=maxRoundTripMs=null")
+
+
+@pytest.mark.parametrize(
+    ("values", "warns"),
+    [
+        ("authentication.secretName=root", True),
+        ("authentication.secretName=", False),
+        ("tls.secretName=tls", False),
+        ("tls.issuerRef.name=ca", False),
+        ("tls.secretName=tls,tls.required=false", False),
+        ("tls.required=true,tls.dnsNames={a.example.com}", True),
+        ("networkPolicy.enabled=true", False),
+        ('config=cluster-tls-directory = "/tls"', False),
+        ('config=# cluster-tls-directory = "/tls"', True),
+        ('config=tls-certificate = "/tls/node.pem"', True),
+        ("extraEnv[0].name=SQUORUM_CLUSTER_TLS_DIRECTORY,extraEnv[0].value=/tls", False),
+        ("extraEnv[0].name=SQUORUM_TLS_CERTIFICATE,extraEnv[0].value=/tls/node.pem", True),
+    ],
+)
+def test_the_notes_warn_if_the_peer_port_bypasses_authentication(tmp_path, values, warns):
+    flags = ("--dry-run=client", "--set=authentication.secretName=root", f"--set={values}")
+    output = programs.run(tmp_path, "helm", "install", "squorum", CHART, *flags)
+    _manifest, notes = output.split("\nNOTES:\n")
+    assert ("impersonate a member" in notes) == warns
+
+
+def test_the_backup_key_replaces_the_root_key_only_in_the_backup_job(tmp_path):
+    files = ("secure.yaml", "queues.yaml", "backup-s3.yaml")
+    before = render(tmp_path, *manual.values(tmp_path, *files))
+    after = render(tmp_path, *manual.values(tmp_path, *files, "backup-key.yaml"))
+    (job,) = (it for it in before.split("\n---\n") if "name: squorum-backup\n" in it)
+    assert "squorum-root" in job
+    assert after == before.replace(job, job.replace("squorum-root", "squorum-backup-key"))
+
+
+def test_values_from_a_chart_without_the_backup_key_still_work(tmp_path):
+    flags = manual.values(tmp_path, "secure.yaml", "backup-s3.yaml")
+    assert render(tmp_path, *flags, "--set=backup.secretName=null") == render(tmp_path, *flags)
 
 
 def test_the_chart_has_the_current_alerts():

@@ -50,6 +50,7 @@ terminationGracePeriodSeconds: 120
 # Maximum time for draining the departing nodes when `replicas` is lowered.
 drainTimeoutSeconds: 3600
 
+# Authentication does not cover the peer port, so also set `tls` or `networkPolicy`.
 authentication:
   # A Secret whose key `credentials` holds a root access key as the profile [default].
   secretName: ""
@@ -66,7 +67,7 @@ tls:
   issuerRef: {}
   # Additional names for the requested certificate.
   dnsNames: []
-  # Reject clients that do not use TLS.
+  # Reject clients that do not use TLS. This does not affect TLS between nodes.
   required: true
 
 masterKey:
@@ -86,6 +87,10 @@ backup:
   keep: 24
   keepDays: 7
   timeoutSeconds: 21600
+  # With authentication, a Secret whose key `credentials` holds, as the profile [default], an access
+  # key that has the permission squorum:Backup. If this is empty, backups use the root key. A restore
+  # always uses the root key.
+  secretName: ""
   # The target is either an existing PersistentVolumeClaim or S3.
   claimName: ""
   s3:

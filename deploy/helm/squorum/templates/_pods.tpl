@@ -41,22 +41,27 @@ env:
   {{- end }}
 {{- end }}
 
-{{/* A Job's files, which include neither the TLS key nor the master key. Further sources can follow. */}}
+{{/*
+A Job's files, which include neither the TLS key nor the master key. Further sources can follow.
+The argument is a list of the chart's context and the name of the Secret with the Job's access key.
+*/}}
 {{- define "squorum.jobFiles" -}}
+{{- $context := index . 0 -}}
+{{- $accessKeySecret := index . 1 -}}
 - name: files
   projected:
     defaultMode: 0440
     sources:
-      {{- with .Values.authentication.secretName }}
+      {{- with $accessKeySecret }}
       - secret:
           name: {{ quote . }}
           items: [{key: credentials, path: credentials}]
       {{- end }}
-      {{- with include "squorum.tlsSecret" . }}
+      {{- with include "squorum.tlsSecret" $context }}
       - secret:
           name: {{ quote . }}
           items: [{key: ca.crt, path: ca.pem}]
           {{- /* The hook of the upgrade that requests the certificate runs before it is issued. */}}
-          optional: {{ not (empty $.Values.tls.issuerRef) }}
+          optional: {{ not (empty $context.Values.tls.issuerRef) }}
       {{- end }}
 {{- end }}

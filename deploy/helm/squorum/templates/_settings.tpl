@@ -46,6 +46,18 @@
 {{- end }}
 {{- end }}
 
+{{/* "true" if the nodes use TLS on the peer port, or else nothing. `config` and `extraEnv` can set it up too. */}}
+{{- define "squorum.hasPeerTls" -}}
+{{- $inConfig := regexMatch `(?m)^\s*["']?cluster-tls-directory["']?\s*=` (.Values.config | default "") }}
+{{- $hasTls := or (include "squorum.tlsSecret" .) $inConfig }}
+{{- range .Values.extraEnv }}
+{{- if eq (toString .name) "SQUORUM_CLUSTER_TLS_DIRECTORY" }}
+{{- $hasTls = or .value .valueFrom $inConfig }}
+{{- end }}
+{{- end }}
+{{- if $hasTls }}true{{ end }}
+{{- end }}
+
 {{- define "squorum.files" -}}
 - configMap:
     name: {{ include "squorum.name" . }}

@@ -26,7 +26,7 @@ spec:
             - --endpoint-url={{ include "squorum.endpoint" . }}
           volumeMounts:
             - {name: files, mountPath: /etc/squorum, readOnly: true}
-      volumes: {{- include "squorum.jobFiles" . | nindent 8 }}
+      volumes: {{- include "squorum.jobFiles" (list . .Values.authentication.secretName) | nindent 8 }}
               - configMap:
                   name: {{ include "squorum.name" . }}
 {{- end }}

@@ -17,15 +17,17 @@ volumeMounts:
 {{- end }}
 {{- end }}
 
+{{- /* This takes the same argument as squorum.jobFiles. */}}
 {{- define "squorum.backupPod" -}}
+{{- $context := index . 0 -}}
 metadata:
-  labels: {{- include "squorum.releaseSelector" . | nindent 4 }}
+  labels: {{- include "squorum.releaseSelector" $context | nindent 4 }}
 spec:
-  {{- include "squorum.pod" . | nindent 2 }}
+  {{- include "squorum.pod" $context | nindent 2 }}
   automountServiceAccountToken: false
   restartPolicy: Never
   volumes: {{- include "squorum.jobFiles" . | nindent 4 }}
-    {{- with .Values.backup.claimName }}
+    {{- with $context.Values.backup.claimName }}
     - name: backups
       persistentVolumeClaim: {claimName: {{ quote . }}}
     {{- end }}
@@ -33,6 +35,8 @@ spec:
 
 {{- if .Values.backup.enabled }}
 {{- $target := .Values.backup.s3.url | default "/backups/squorum" | quote }}
+{{- $rootSecret := .Values.authentication.secretName }}
+{{- $backupSecret := .Values.backup.secretName | default $rootSecret }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -45,7 +49,7 @@ spec:
     spec:
       backoffLimit: 2
       activeDeadlineSeconds: {{ int .Values.backup.timeoutSeconds }}
-      template: {{- include "squorum.backupPod" . | nindent 8 }}
+      template: {{- include "squorum.backupPod" (list . $backupSecret) | nindent 8 }}
           # These run in order, so old backups are deleted only after the new one has been verified.
           initContainers:
             {{- range list "create" "verify" }}
@@ -70,7 +74,8 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 0
-      template: {{- include "squorum.backupPod" . | nindent 8 }}
+      {{- /* The backup user may not restore, and does not exist in an empty cluster. */}}
+      template: {{- include "squorum.backupPod" (list . $rootSecret) | nindent 8 }}
           containers:
             - name: restore
               {{- include "squorum.backupContainer" . | nindent 14 }}

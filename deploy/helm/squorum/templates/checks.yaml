@@ -21,4 +21,10 @@
 {{- if and .backup.enabled .backup.s3.url (not .backup.s3.secretName) }}
 {{- fail "backup.s3.url requires backup.s3.secretName" }}
 {{- end }}
+{{- if and .backup.secretName (not .authentication.secretName) }}
+{{- fail "backup.secretName requires authentication.secretName" }}
+{{- end }}
+{{- if and .backup.secretName (eq .backup.secretName .authentication.secretName) }}
+{{- fail (printf "backup.secretName is %s, which holds the root key; name a Secret with a key that has only the permission squorum:Backup, or leave it empty" .backup.secretName) }}
+{{- end }}
 {{- end }}

@@ -85,7 +85,7 @@ spec:
             {{- end }}
           volumeMounts:
             - {name: files, mountPath: /etc/squorum, readOnly: true}
-      volumes: {{- include "squorum.jobFiles" . | nindent 8 }}
+      volumes: {{- include "squorum.jobFiles" (list . .Values.authentication.secretName) | nindent 8 }}
         {{- if $hasFiles }}
         - name: proposed
           configMap: {name: {{ $name }}-resize}
