@@ -315,6 +315,16 @@ groups:
           summary: "{{ $labels.instance }} is close to its connection limit"
           description: "Once the limit is reached, new connections have to wait. Reduce the number of client connections, or raise the open-file limit if the node logged a warning about it at startup."
 
+      # Every node reports an account's usage. For rates and connections, the busiest node counts.
+      - alert: SquorumQuotaNearlyFull
+        expr: max by (job, limit, subject) (squorum_quota_usage / squorum_quota_limit) >= 0.9
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.subject }} is at {{ $value | humanizePercentage }} of the quota {{ $labels.limit }}"
+          description: "Requests that would exceed the quota are rejected. Reduce the usage, or raise the limit on every node. See docs/reference/limits.md."
+
       - alert: SquorumDiskStandby
         expr: squorum_disk_standby == 1
         for: 1m

@@ -526,3 +526,33 @@ tests:
             exp_annotations:
               summary: The group g7 of q.fifo has been blocked since 1970-01-01 00:01:00 +0000 UTC
               description: The first message of the group keeps failing or is overdue. Fix the consumer or delete the message. Run `squorum queue show 1/r/q.fifo` for details.
+
+  - name: a nearly full quota raises one alert for all nodes
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x12'}
+      - {series: 'squorum_quota_usage{job="squorum", instance="a", limit="max-queues-per-account", subject="1"}', values: '89 90x7 89x3'}
+      - {series: 'squorum_quota_limit{job="squorum", instance="a", limit="max-queues-per-account", subject="1"}', values: '100x12'}
+      - {series: 'squorum_quota_usage{job="squorum", instance="b", limit="max-queues-per-account", subject="1"}', values: '89 90x7 89x3'}
+      - {series: 'squorum_quota_limit{job="squorum", instance="b", limit="max-queues-per-account", subject="1"}', values: '100x12'}
+      - {series: 'squorum_quota_usage{job="squorum", instance="a", limit="max-queues-per-account", subject="2"}', values: '100x12'}
+      - {series: 'squorum_quota_limit{job="squorum", instance="a", limit="max-queues-per-account", subject="2"}', values: '1000x12'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 5m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="SquorumQuotaNearlyFull"}', value: 1}
+      - expr: *firing
+        eval_time: 9m
+        exp_samples: []
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: SquorumQuotaNearlyFull
+        exp_alerts:
+          - exp_labels: {severity: warning, job: squorum, limit: max-queues-per-account, subject: "1"}
+            exp_annotations:
+              summary: 1 is at 90% of the quota max-queues-per-account
+              description: Requests that would exceed the quota are rejected. Reduce the usage, or raise the limit on every node. See docs/reference/limits.md.

@@ -191,7 +191,7 @@ def test_the_settings_for_separate_machines_are_valid(run):
 
 
 def test_encryption_users_audit_log_and_key_rotation(run):
-    users = ("Create a user", "Write your own policies", "Use a role")
+    users = ("Create a user", "Create an on-call user", "Write your own policies", "Use a role")
     rotation = (
         "Rotate a user's access key",
         "Rotate a root access key",

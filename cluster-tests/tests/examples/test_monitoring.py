@@ -229,6 +229,7 @@ def test_the_example_is_well_formed_and_names_metrics_that_exist(make_node, prom
     subprocess.run([*command, "--name", "node", "--host", "127.0.0.1"], check=True)
     own_node.environment["SQUORUM_CLUSTER_TLS_DIRECTORY"] = str(tmp_path / "tls/node")
     own_node.environment["SQUORUM_REPLICATION_FACTOR"] = "3"
+    own_node.environment["SQUORUM_MAX_QUEUES_PER_ACCOUNT"] = "100"
     if "SQUORUM_TLS_KEY" not in own_node.environment:
         certify(own_node, tmp_path, days=90)
     # The function is never called, but its subscription makes the node export more metrics.

@@ -2,19 +2,13 @@
 
 import subprocess
 
-import pytest
-
 from squorum_tests.backup.contents import new_queue
 from squorum_tests.kubernetes import manual
 from squorum_tests.nodes.commands import environment_of_user, run_as_user
 from squorum_tests.nodes.node import Node, binary
-from squorum_tests.programs import clients
 from squorum_tests.sqs.access_keys import ROOT
 
-AWS = clients.INSTALLED / "awscli/bin/aws"
 
-
-@pytest.mark.skipif(not AWS.exists(), reason="missing: aws; run `scripts/install-clients`")
 def test_the_documented_key_can_only_take_backups(start_node, tmp_path):
     node = start_node(Node.found_closed)
     new_queue(node, "jobs").send("saved")
@@ -23,7 +17,6 @@ def test_the_documented_key_can_only_take_backups(start_node, tmp_path):
         "SQUORUM_ADMIN": f"http://{node.place.host}:{node.admin_port}",
     }
     (tmp_path / "squorum").symlink_to(binary("squorum", "SQUORUM_BINARY"))
-    (tmp_path / "aws").symlink_to(AWS)
     script = manual.block("sh", "squorum user add backup")
     subprocess.run(
         ["bash", "-euc", f"PATH=$PWD:$PATH; kubectl() {{ :; }}\n{script}"],

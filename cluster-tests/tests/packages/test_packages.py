@@ -144,6 +144,7 @@ def test_settings_are_all_explained(tmp_path):
     examples |= {
         "allowed-hosts",
         "allowed-regions",
+        "quota-overrides",
         *(it for it in defaults if it.startswith("max-")),
     }
     # Their defaults depend on the machine.

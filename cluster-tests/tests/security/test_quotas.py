@@ -12,16 +12,21 @@ from squorum_tests.nodes.node import binary
 from squorum_tests.nodes.replicas import digests
 from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
-from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, AccessKey
+from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, AccessKey, root_of
+from squorum_tests.sqs.declared import admin_routes
 from squorum_tests.sqs.identities import new_user, session_of
 from squorum_tests.sqs.policies import allow, document, trust
 from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.redrive import send_dead_letters
+from squorum_tests.sqs.signatures import Request, Signer
 from squorum_tests.sqs.topic import Topic, queue_at, sns_at
 
 CUSTOM_REGIONS = 16
 BODY = "x" * 250_000
 STORED = "max-stored-mib-per-account"
+METADATA = "max-metadata-mib-per-account"
+QUEUES = "max-queues-per-account"
+RATE = "max-requests-per-second"
 
 
 @pytest.fixture
@@ -263,3 +268,140 @@ def test_sessions_of_a_role_share_one_rate(start):
     client.of_service("sqs", node.endpoint, ROOT).list_queues()
     # Each session makes only one call.
     throttle(lambda: clients.pop().list_queues(), len(clients))
+
+
+def fill(node, limit: str, account: str, count_max: int) -> int:
+    """Adds units of one queue, one topic or nearly 1 MiB, and returns how many were accepted."""
+    sns, key = sns_at(node.endpoint, account), AccessKey(account, "any")
+
+    def add(name: str) -> None:
+        if limit == STORED:
+            new_queue(node, name, account).send("x" * 1_000_000)
+        elif limit == METADATA:
+            topic = Topic(sns, name)
+            for it in "abcd":
+                queue = f"arn:aws:sqs:{client.REGION}:{account}:{it}"
+                topic.subscribe(queue, FilterPolicy={"kind": ["x" * 240_000]})
+        else:
+            create(node, "sqs" if limit == QUEUES else "sns", name, key=key)
+
+    for count in range(count_max):
+        try:
+            add(f"r{count}")
+        except ClientError as error:
+            if f"--{limit}" not in str(error):
+                raise
+            return count
+    return count_max
+
+
+@pytest.mark.parametrize(
+    ("setting", "limit"),
+    [(it, it) for it in (QUEUES, "max-topics-per-account", STORED, METADATA)]
+    + [(STORED, METADATA)],
+)
+def test_an_override_replaces_the_quota_of_one_account(start, setting, limit):
+    raised, unlimited = OTHER_ACCOUNTS
+    overrides = f"{raised}:{setting}=2,{unlimited}:{setting}=unlimited"
+    node = start(f"--{setting}", "1", "--quota-overrides", overrides)
+    assert [fill(node, limit, it, 3) for it in (client.ACCOUNT, raised, unlimited)] == [1, 2, 3]
+
+
+def test_overrides_of_the_request_rate(start, tmp_path):
+    node = start(is_secured=True)
+    iam = client.of_service("iam", node.endpoint, ROOT)
+    keys = {name: new_user(iam, name, allow("*")) for name in ("plain", "Slow", "free")}
+    role = iam.create_role(RoleName="jobs", AssumeRolePolicyDocument=trust(client.ACCOUNT))["Role"]
+    sts = client.of_service("sts", node.endpoint, keys["free"])
+    session = session_of(sts.assume_role(RoleArn=role["Arn"], RoleSessionName="work"))
+    own = {"": 2, ":user/slow": 3, ":role/jobs": 4, ":user/free": "unlimited"}
+    overrides = [f"{client.ACCOUNT}{subject}:{RATE}={rate}" for subject, rate in own.items()]
+    file = tmp_path / "squorum.toml"
+    file.write_text(f"{RATE} = 1\nquota-overrides = {overrides}\n")
+    node.stop()
+    node.arguments = ("--config", str(file))
+    node.start()
+
+    def rejections(key: AccessKey) -> str:
+        host, query = f"127.0.0.1:{node.port}", (("Action", "GetCallerIdentity"),)
+        request = Request("GET", host, query=(*query, ("Version", "2011-06-15")))
+        answers = burst(Signer(key, service="sts").sign(request))
+        return "".join(it.body.decode() for it in answers if it.status != 200)
+
+    for rate, key in enumerate((root_of(OTHER_ACCOUNTS[0]), keys["plain"], keys["Slow"], session)):
+        wait_for(lambda rate=rate, key=key: f"allows {rate + 1} request" in rejections(key))
+    assert rejections(keys["free"]) == ""
+
+
+def burst(request: Request, count: int = 8) -> list:
+    with ThreadPoolExecutor(count) as pool:
+        return list(pool.map(Request.send, [request] * count))
+
+
+def test_every_admin_route_but_the_health_checks_is_throttled(start):
+    node = start(f"--{RATE}", "1", is_secured=True)
+    create(node, "sqs", "jobs", key=ROOT)
+
+    def statuses(method: str, route: str, **headers: str) -> set[int]:
+        path = route.format(account=client.ACCOUNT, name="jobs")
+        request = Request(method, f"127.0.0.1:{node.admin_port}", path, headers=headers)
+        signed = request if headers else Signer(ROOT, service="squorum").sign(request)
+        return {answer.status for answer in burst(signed)}
+
+    # Throttled changes do not use up the reports, and throttled reports do not use up the status.
+    for exhausted, separate in ((("POST", "/scrub"), "/queues"), (("GET", "/queues"), "/status")):
+        wait_for(lambda it=exhausted: 429 in statuses(*it))
+        assert 200 in statuses("GET", separate)
+    for method, route in sorted(admin_routes()):
+        if route.startswith("/health/"):
+            assert {it for _ in range(5) for it in statuses(method, route)} == {200}
+        elif route == "/access":
+            # Only the owner may use this route, and the owner is never throttled.
+            assert statuses(method, route) == {403}
+        else:
+            wait_for(lambda method=method, route=route: 429 in statuses(method, route))
+    assert statuses("GET", "/queues", **node.owner_headers()) == {200}
+
+
+def nearly_full(node) -> list[dict]:
+    return [it for it in node.status()["findings"] if it["code"] == "quota-nearly-full"]
+
+
+def test_usage_is_reported_and_a_finding_appears_at_90_percent(start):
+    account = OTHER_ACCOUNTS[0]
+    node = start(f"--{STORED}", "2", "--quota-overrides", f"{account}:{QUEUES}=10")
+    new_queue(node, "unlimited")
+    queues = [new_queue(node, f"q{number}", account) for number in range(8)]
+    queues[0].send(BODY)
+    assert nearly_full(node) == []
+    last = new_queue(node, "last", account)
+    (finding,) = nearly_full(node)
+    assert finding["severity"] == "info"
+    assert f"account {account} uses 9 of 10 queues" in str(finding)
+    assert node.status()["health"] == "healthy"
+
+    def reported(limit: str, subject: str = account) -> list[float]:
+        names = ("squorum_quota_usage", "squorum_quota_limit")
+        return [node.metric(name, limit=limit, subject=subject) for name in names]
+
+    assert reported(QUEUES) == [9, 10]
+    assert reported(QUEUES, client.ACCOUNT) == [0, 0]
+    assert reported(METADATA) == [9 * 1024, 2 << 20]
+    wait_for(lambda: reported(STORED) == [stored(node, account), 2 << 20])
+    last.delete_queue()
+    assert nearly_full(node) == []
+
+
+@pytest.mark.long("waits for the ten seconds over which a rate is averaged")
+def test_the_request_rate_is_reported(start):
+    node = start(f"--{RATE}", "2")
+    sqs = client.sqs(node.endpoint, account=OTHER_ACCOUNTS[0])
+
+    def is_reported() -> bool:
+        code_of(sqs.list_queues)
+        return f"account {OTHER_ACCOUNTS[0]}" in str(nearly_full(node))
+
+    wait_for(is_reported)
+    labels = {"limit": RATE, "subject": OTHER_ACCOUNTS[0]}
+    assert node.metric("squorum_quota_usage", **labels) >= 2
+    assert node.metric("squorum_quota_limit", **labels) == 2

@@ -20,6 +20,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
+use squorum_encryption::secret_file;
 use squorum_types::{Entropy, NodeId};
 
 const OWNER_TOKEN: &str = "owner-token";
@@ -157,7 +158,7 @@ impl DataDirectory {
 
     fn read_node_id(&self, name: &str) -> anyhow::Result<Option<NodeId>> {
         let file = self.path.join(name);
-        match fs::read_to_string(&file) {
+        match secret_file::read_to_string(&file) {
             Ok(text) => match u64::from_str_radix(text.trim(), 16) {
                 Ok(id) => Ok(Some(NodeId(id))),
                 Err(_) => bail!("{} does not contain a valid node ID", file.display()),

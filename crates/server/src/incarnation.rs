@@ -3,11 +3,12 @@
 //! If a second node is started from a copy of this node's data directory, both nodes have the same
 //! ID. Peers use the incarnation to tell the two apart.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
 use std::path::Path;
 use std::time::SystemTime;
 
+use squorum_encryption::secret_file;
 use squorum_peer::Incarnation;
 use squorum_types::Entropy;
 
@@ -53,7 +54,7 @@ fn first_count() -> u64 {
 }
 
 fn read(directory: &Path) -> Option<Incarnation> {
-    let text = fs::read_to_string(directory.join(NAME)).ok()?;
+    let text = secret_file::read_to_string(directory.join(NAME)).ok()?;
     text.lines().next()?.parse().ok()
 }
 
@@ -93,7 +94,7 @@ mod tests {
         assert_ne!(second.nonce, first.nonce);
         assert_eq!(read(directory.path()), Some(second));
         for corruption in ["", "what is this? It is longer than what was here before"] {
-            fs::write(directory.path().join(NAME), corruption).unwrap();
+            std::fs::write(directory.path().join(NAME), corruption).unwrap();
             let (again, next) = (count(), count());
             assert!(
                 again.boot_count >= first.boot_count && next.boot_count == again.boot_count + 1

@@ -27,6 +27,8 @@ const DEFAULT_HEADERS: [(&str, &str); 3] = [
     ("cross-origin-resource-policy", "same-origin"),
 ];
 
+const QUERY_PARAMETERS_MAX: usize = 1_024;
+
 pub(crate) struct AdminHandler {
     console: Console,
     router: Router,
@@ -113,6 +115,10 @@ impl AdminHandler {
         if Console::owns(head.uri.path()) || head.uri.path() == AWS_PATH {
             return self.console_reply(head, lacks_tls);
         }
+        if head.uri.query().unwrap_or("").split('&').count() > QUERY_PARAMETERS_MAX {
+            let reason = format!("the query must not exceed {QUERY_PARAMETERS_MAX} parameters");
+            return Reply::text(StatusCode::URI_TOO_LONG, &reason);
+        }
         let call = RouteCall {
             state: &self.state,
             matched: self.router.find(&head.method, head.uri.path()),
@@ -137,6 +143,7 @@ impl AdminHandler {
             head,
             body: &body.bytes,
             origin: &origin,
+            connection: Some(connection),
             needs_known_host: needs_known_host(route.hosts, exposure),
         };
         let served = running.pipeline.serve(gateway, call, request).await;

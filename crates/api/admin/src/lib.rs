@@ -27,6 +27,7 @@ mod metrics;
 mod operation;
 mod owner;
 mod port;
+mod quotas;
 #[cfg(test)]
 mod reference;
 mod reply;

@@ -233,15 +233,28 @@ impl Operation for RouteCall<'_> {
             account,
             region,
         } = loaded;
+        let cluster = || {
+            let owner = AccountId::DEFAULT;
+            let arn = format!("arn:aws:squorum:{}:{owner}:cluster", Region::DEFAULT);
+            AccessRequest::from(Resource::new("Squorum::Cluster", arn, owner, region))
+        };
         let (Rule::Queue(_) | Rule::Messages(_)) = self.matched.route.rule else {
-            let arn = format!("arn:aws:squorum:{}:{account}:cluster", Region::DEFAULT);
-            return Ok(Resource::new("Squorum::Cluster", arn, account.as_str(), region).into());
+            return Ok(cluster());
         };
         let mut access = AccessRequest::from(match &target.queue {
             Some(queue) => call.queue(queue)?,
             None => Resource::queue_name(account, region, &target.name),
         });
         access.requirement = Requirement::AllowedByIdentity;
+        // No identity policy can allow access to another account's queue. A caller who may monitor the
+        // whole cluster already sees that queue in lists, so it may also see the details.
+        if let Rule::Queue(permission) = self.matched.route.rule
+            && *account != call.caller.account
+            && call.requester().is_enforced()
+            && call.allows(permission, &cluster())?
+        {
+            access.requirement = Requirement::NotDenied;
+        }
         // Peeking reveals the contents of messages, so reject the request if a policy explicitly
         // denies `sqs:ReceiveMessage` to the caller.
         if let Rule::Messages(_) = self.matched.route.rule {

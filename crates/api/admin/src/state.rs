@@ -12,7 +12,7 @@ use crate::metrics::{
 };
 use crate::running::Running;
 use crate::subscription_watch::SubscriptionWatch;
-use crate::{OwnerToken, handover};
+use crate::{OwnerToken, handover, quotas};
 
 /// The state of the resources that `--resources` declares.
 #[derive(Clone, Debug)]
@@ -146,8 +146,7 @@ impl AdminState {
                 .as_ref()
                 .map(|running| running.pipeline.rejections()),
             limits: running.as_ref().map(|running| LimitMetrics {
-                quotas: running.node.gateway().observe_quotas(),
-                rate_rejections: running.pipeline.rate_rejections(),
+                quotas: quotas::observe(running),
                 sqs_port: running.server.limit_counts(),
                 admin_port: self.port.limit_counts(),
             }),

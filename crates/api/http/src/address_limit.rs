@@ -4,6 +4,8 @@ use std::collections::HashMap;
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use squorum_types::service::{QuotaKind, QuotaUsage};
+
 /// Maximum number of rejected connections that one address can have open. A rejected connection is
 /// kept open only so that we can send the client an error response.
 const REJECTED_MAX: usize = 32;
@@ -49,6 +51,18 @@ impl AddressLimit {
 
     fn counts(&self) -> MutexGuard<'_, HashMap<(IpAddr, bool), usize>> {
         self.counts.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn highest_usage(&self) -> Option<QuotaUsage> {
+        let counts = self.counts();
+        let admitted = counts.iter().filter(|((_, is_rejected), _)| !is_rejected);
+        let ((network, _), count) = admitted.max_by_key(|(key, count)| (**count, **key))?;
+        Some(QuotaUsage {
+            kind: QuotaKind::Connections,
+            subject: network.to_string(),
+            used: *count as u64,
+            limit: self.connections_max as u64,
+        })
     }
 
     /// Counts a new connection from `network`. Returns `None` if the connection must be closed

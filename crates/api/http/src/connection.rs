@@ -16,6 +16,7 @@ use hyper::body::{Body, Incoming};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
+use squorum_types::{Claimant, Interrupt};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -81,6 +82,22 @@ impl Connection {
 
     pub fn peers(&self) -> Peers {
         self.peers
+    }
+
+    /// Charges the connection to the caller of the current request.
+    pub fn identify(&self, claimant: Claimant) {
+        self.exchange.set_claimant(claimant);
+    }
+
+    /// Returns the caller that was last identified, or otherwise the client's network.
+    pub fn claimant(&self) -> Claimant {
+        self.exchange.claimant()
+    }
+
+    /// Returns the signal that is raised when other clients need this connection's resources. A
+    /// request that is only waiting must then respond at once.
+    pub fn interrupt(&self) -> &Interrupt {
+        &self.exchange.interrupt
     }
 
     /// Determines where a request came from, given its headers.
@@ -170,7 +187,11 @@ impl Connection {
         }
         let is_rejected =
             self.is_over_limit.load(Ordering::Relaxed) && self.source.client_network().is_some();
-        if is_rejected || self.shared.connections.is_crowded() || self.exchange.is_overdrawn() {
+        let yields = self.interrupt().is_raised();
+        if yields {
+            self.shared.metrics.yielded.increment();
+        }
+        if is_rejected || yields || self.exchange.is_overdrawn() {
             let close = HeaderValue::from_static("close");
             response.headers_mut().insert(CONNECTION, close);
         }

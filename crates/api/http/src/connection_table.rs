@@ -1,13 +1,12 @@
 //! Tracks the open connections of a server.
 
 use std::collections::HashMap;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tokio::time::Instant;
 
 use super::Limits;
-use super::eviction::{self, Resource};
+use super::eviction::{self, Resource, Standing};
 use super::exchange::Exchange;
 
 #[derive(Debug, Default)]
@@ -15,7 +14,6 @@ pub(crate) struct ConnectionTable {
     // Connections are keyed by the memory address of their `Exchange`. We only hold the lock long
     // enough to insert, remove or copy entries.
     open: Mutex<HashMap<usize, Arc<Exchange>>>,
-    is_crowded: AtomicBool,
 }
 
 /// A guard that removes its connection from the table when dropped.
@@ -41,18 +39,7 @@ impl ConnectionTable {
         Slot { table, exchange }
     }
 
-    /// Returns `true` if the server is at its connection limit and a new connection is waiting to
-    /// be admitted.
-    pub(crate) fn is_crowded(&self) -> bool {
-        self.is_crowded.load(Ordering::Relaxed)
-    }
-
-    pub(crate) fn set_crowded(&self, is_crowded: bool) {
-        self.is_crowded.store(is_crowded, Ordering::Relaxed);
-    }
-
-    /// Tries to free `amount` of a resource by evicting connections. Only connections that are
-    /// waiting for their clients are considered.
+    /// Tries to free `amount` of a resource, by evicting connections or asking them to yield.
     pub(crate) fn evict(&self, resource: Resource, amount: usize, limits: &Limits) {
         let open: Vec<_> = self.open().values().cloned().collect();
         let now = Instant::now();
@@ -60,7 +47,12 @@ impl ConnectionTable {
             .into_iter()
             .filter_map(|exchange| Some((exchange.candidate(resource, limits, now)?, exchange)));
         for (candidate, exchange) in eviction::choose(candidates.collect(), amount) {
-            exchange.evict(resource, candidate.waiting_since);
+            match candidate.standing {
+                Standing::Overdue => exchange.evict(resource, candidate.waiting_since),
+                // A transfer that is making progress frees its memory without closing.
+                Standing::InGrace if resource != Resource::Slot => {}
+                Standing::Busy | Standing::InGrace => exchange.ask_to_yield(now),
+            }
         }
     }
 }

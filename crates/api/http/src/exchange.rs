@@ -18,27 +18,25 @@
 //! 3. Neither [`OnSent`] callbacks nor destructors run while the lock is held.
 
 use std::fmt;
-use std::net::IpAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
+use squorum_types::{Claimant, Interrupt};
 use tokio::time::Instant;
 
-use super::eviction::{Candidate, Resource};
-use super::limits::{Limits, SMALL_BYTES};
+use super::eviction::{Candidate, Resource, Standing};
+use super::limits::Limits;
 use super::memory::Lease;
 
 /// When the server needs a connection slot, it evicts connections sooner if they have not yet
 /// completed a successful request. Their grace period is divided by this value.
 const NEW_CONNECTION_GRACE_DIVISOR: u32 = 4;
-/// The grace period is multiplied by this value while a request is being handled.
-///
-/// Normally, a connection cannot be evicted during that time. We make an exception for requests
-/// with a large body, because a client could otherwise tie up memory by padding a long poll with
-/// extra data.
+/// The grace period is multiplied by this value for a request that has been asked to finish early.
 const HANDLING_GRACE_FACTOR: u32 = 3;
+/// A request that holds no more memory than this is not interrupted for its memory.
+const NEGLIGIBLE_BYTES: usize = 4096;
 
 /// The stage of request processing that a connection is in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -88,6 +86,8 @@ pub(super) struct Exchange {
     /// Mirrors whether `State::eviction` is set, so that we can check for an eviction without
     /// taking the lock.
     is_eviction_requested: AtomicBool,
+    /// Raised when the connection must close after its next response.
+    pub(super) interrupt: Interrupt,
 }
 
 #[derive(Debug)]
@@ -98,9 +98,11 @@ struct State {
     /// Total number of bytes written to the socket.
     written_bytes: u64,
     outgoing: Vec<(Outgoing, u64)>,
-    network: Option<IpAddr>,
+    /// The caller of the latest request that had a known one, and otherwise the client's network.
+    claimant: Claimant,
+    asked_to_yield_at: Option<Instant>,
     /// The time at which the connection started waiting. This is reset when the connection becomes
-    /// idle, when a request begins, and when a large body has been read.
+    /// idle and when a request begins.
     since: Instant,
     /// The time at which writing to the socket first blocked. This is cleared when the stream is
     /// flushed.
@@ -136,7 +138,8 @@ impl Exchange {
             deadline: Some(now + idle_timeout),
             written_bytes: 0,
             outgoing: Vec::new(),
-            network: None,
+            claimant: Claimant::default(),
+            asked_to_yield_at: None,
             since: now,
             blocked_since: None,
             head_bytes: 0,
@@ -153,6 +156,7 @@ impl Exchange {
             is_established: AtomicBool::new(false),
             is_overdrawn: AtomicBool::new(false),
             is_eviction_requested: AtomicBool::new(false),
+            interrupt: Interrupt::default(),
         }
     }
 
@@ -163,8 +167,12 @@ impl Exchange {
 
     // Methods called by the server.
 
-    pub(super) fn set_network(&self, network: Option<IpAddr>) {
-        self.state().network = network;
+    pub(super) fn claimant(&self) -> Claimant {
+        self.state().claimant
+    }
+
+    pub(super) fn set_claimant(&self, claimant: Claimant) {
+        self.state().claimant = claimant;
     }
 
     /// Starts the idle timeout for the first request. This is called once the PROXY header has been
@@ -176,7 +184,7 @@ impl Exchange {
     }
 
     /// Returns the information needed to decide whether to evict this connection. Returns `None` if
-    /// the connection is not using the resource, or if it is busy and must not be evicted.
+    /// the connection is not using the resource.
     pub(super) fn candidate(
         &self,
         resource: Resource,
@@ -187,29 +195,43 @@ impl Exchange {
         let is_established = self.is_established.load(Ordering::Relaxed);
         let is_busy = matches!(state.phase, Phase::Handling | Phase::Responding)
             && state.blocked_since.is_none();
-        let grace = limits.eviction_grace;
-        let request_bytes = state.body_bytes + state.read_buffer_bytes;
-        let (amount, grace) = match resource {
-            Resource::RequestMemory if is_busy && state.body_bytes > SMALL_BYTES => {
-                (request_bytes, grace * HANDLING_GRACE_FACTOR)
-            }
-            _ if is_busy => return None,
-            Resource::Slot if is_established => (1, grace),
-            Resource::Slot => (1, grace / NEW_CONNECTION_GRACE_DIVISOR),
-            Resource::RequestMemory => (request_bytes, grace),
-            Resource::ResponseMemory => (
-                state.large_response_bytes() + state.write_buffer_bytes,
-                grace,
-            ),
+        let amount = match resource {
+            Resource::Slot => 1,
+            Resource::RequestMemory => state.body_bytes + state.read_buffer_bytes,
+            Resource::ResponseMemory if is_busy => 0,
+            Resource::ResponseMemory => state.large_response_bytes() + state.write_buffer_bytes,
         };
-        let waiting_since = state.waiting_since();
+        let mut waiting_since = state.waiting_since();
+        let grace = match (resource, state.asked_to_yield_at) {
+            (Resource::RequestMemory, _) if is_busy && amount <= NEGLIGIBLE_BYTES => return None,
+            (_, None) if is_busy => None,
+            (_, Some(asked_at)) if is_busy => {
+                waiting_since = waiting_since.max(asked_at);
+                Some(limits.eviction_grace * HANDLING_GRACE_FACTOR)
+            }
+            (Resource::Slot, _) if !is_established => {
+                Some(limits.eviction_grace / NEW_CONNECTION_GRACE_DIVISOR)
+            }
+            _ => Some(limits.eviction_grace),
+        };
         (amount > 0).then(|| Candidate {
-            network: state.network,
+            claimant: state.claimant,
             amount,
             waiting_since,
-            is_overdue: now.saturating_duration_since(waiting_since) >= grace,
+            standing: match grace {
+                None => Standing::Busy,
+                Some(grace) if now >= waiting_since + grace => Standing::Overdue,
+                Some(_) => Standing::InGrace,
+            },
             is_established,
         })
+    }
+
+    /// Ends the wait of a long poll, and makes the connection close after its next response. Unlike
+    /// an eviction, this cannot fail a request that the client is just sending.
+    pub(super) fn ask_to_yield(&self, now: Instant) {
+        self.state().asked_to_yield_at.get_or_insert(now);
+        self.interrupt.raise();
     }
 
     /// Asks the connection to close. The request is ignored if the connection has made progress
@@ -242,7 +264,9 @@ impl Exchange {
             drop(state);
             let still_waits = |(resource, since): &(Resource, Instant)| {
                 let candidate = self.candidate(*resource, limits, Instant::now());
-                candidate.is_some_and(|it| it.is_overdue && it.waiting_since == *since)
+                candidate.is_some_and(|it| {
+                    it.standing == Standing::Overdue && it.waiting_since == *since
+                })
             };
             let eviction = eviction.filter(still_waits);
             eviction.map_or(Poll::Pending, |(resource, _)| Poll::Ready(resource))
@@ -278,9 +302,6 @@ impl Exchange {
     pub(super) fn handle(&self, body_bytes: usize) {
         let mut state = self.state();
         state.body_bytes = body_bytes;
-        if body_bytes > SMALL_BYTES {
-            state.since = Instant::now();
-        }
         state.phase = Phase::Handling;
         state.deadline = None;
     }

@@ -21,8 +21,8 @@
 //! through the [`Connection`], which limits the memory for both. The connection also determines the
 //! [`Origin`] of each request, using information from the proxies that the [`Ingress`] trusts.
 //!
-//! When connection slots or buffer memory run out, the server closes connections that are waiting
-//! for their clients. See the `eviction` module.
+//! When connection slots or buffer memory run out, the connections of the caller that holds the
+//! most give way. See the `eviction` module.
 
 mod address_limit;
 mod connection;

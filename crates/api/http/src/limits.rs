@@ -3,9 +3,8 @@ use std::time::Duration;
 /// Resource limits and timeouts for a [`Server`](super::Server).
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// Maximum number of open connections. When the limit is reached, the server looks for a
-    /// connection that is waiting for its client, and closes it. New connections wait in the listen
-    /// backlog until a slot becomes free.
+    /// Maximum number of open connections. When the limit is reached, connections of the caller that
+    /// has the most give way. New connections wait in the listen backlog until a slot is free.
     pub connections_max: usize,
     /// Maximum number of connections from one client address. For clients behind a trusted proxy,
     /// the limit applies to the number of concurrent requests instead.

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use squorum_types::Claimant;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 
 use super::limits::{BUFFER_BYTES_MAX, Limits, SMALL_BYTES};
@@ -54,6 +55,10 @@ impl Memory {
 pub(crate) struct Pool {
     general: Arc<Semaphore>,
     reserve: Arc<Semaphore>,
+    /// The right to wait for each semaphore. A semaphore serves its waiters in order of arrival, so
+    /// they take turns here instead.
+    general_turn: squorum_shares::Pool,
+    reserve_turn: squorum_shares::Pool,
     general_bytes: usize,
     headroom_bytes: usize,
     /// The total number of bytes that requests are currently waiting for.
@@ -95,6 +100,8 @@ impl Pool {
         Pool {
             general: Arc::new(Semaphore::new(general_bytes)),
             reserve: Arc::new(Semaphore::new((bytes / FRACTION).max(SMALL_BYTES))),
+            general_turn: squorum_shares::Pool::fillable(1),
+            reserve_turn: squorum_shares::Pool::fillable(1),
             general_bytes,
             headroom_bytes: 0,
             wanted_bytes: AtomicUsize::new(0),
@@ -136,18 +143,26 @@ impl Pool {
 
     /// Grows `lease` to `bytes`, waiting for memory if necessary. Returns `false` if the wait times
     /// out.
-    pub(crate) async fn grow(&self, lease: &mut Lease, bytes: usize) -> bool {
-        self.try_grow(lease, bytes) || Box::pin(self.wait(lease, bytes)).await
+    pub(crate) async fn grow(
+        &self,
+        lease: &mut Lease,
+        bytes: usize,
+        claimant: impl Fn() -> Claimant,
+    ) -> bool {
+        self.try_grow(lease, bytes) || Box::pin(self.wait(lease, bytes, claimant())).await
     }
 
-    async fn wait(&self, lease: &mut Lease, bytes: usize) -> bool {
+    async fn wait(&self, lease: &mut Lease, bytes: usize, claimant: Claimant) -> bool {
         let missing = lease.missing(bytes);
-        let (semaphore, held) = match bytes <= SMALL_BYTES {
-            true => (&self.reserve, &mut lease.reserve),
-            false => (&self.general, &mut lease.general),
+        let (turn, semaphore, held) = match bytes <= SMALL_BYTES {
+            true => (&self.reserve_turn, &self.reserve, &mut lease.reserve),
+            false => (&self.general_turn, &self.general, &mut lease.general),
         };
         let _wanted = WaiterGuard::new(self, missing as usize);
-        let permit = Arc::clone(semaphore).acquire_many_owned(missing);
+        let permit = async {
+            let _turn = turn.acquire(claimant, 1).await;
+            Arc::clone(semaphore).acquire_many_owned(missing).await
+        };
         let permit = tokio::time::timeout(WAIT_TIMEOUT, permit).await;
         let permit = permit.ok().and_then(Result::ok);
         permit.map(|permit| merge(held, permit)).is_some()
@@ -191,14 +206,14 @@ mod tests {
     async fn large_buffers_cannot_take_the_reserve() {
         let pool = Pool::new(8 * MIB, 0, &Arc::default());
         let (mut first, mut second) = (Lease::default(), Lease::default());
-        assert!(pool.grow(&mut first, 7 * MIB).await);
+        assert!(pool.grow(&mut first, 7 * MIB, Claimant::default).await);
         assert_eq!(pool.take_deficit(), 0);
-        assert!(pool.grow(&mut second, SMALL_BYTES).await);
-        assert!(!pool.grow(&mut second, MIB).await);
+        assert!(pool.grow(&mut second, SMALL_BYTES, Claimant::default).await);
+        assert!(!pool.grow(&mut second, MIB, Claimant::default).await);
         assert_eq!(pool.take_deficit(), MIB - SMALL_BYTES);
         assert_eq!(pool.take_deficit(), 0);
         drop(first);
-        assert!(pool.grow(&mut second, MIB).await);
+        assert!(pool.grow(&mut second, MIB, Claimant::default).await);
         assert_eq!(second.bytes(), MIB);
     }
 }

@@ -7,6 +7,7 @@ use squorum_types::measure::Counter;
 pub(crate) struct Metrics {
     pub(crate) evicted_for_slots: Counter,
     pub(crate) evicted_for_memory: Counter,
+    pub(crate) yielded: Counter,
     pub(crate) rejected_by_address: Counter,
     pub(crate) rejected_for_memory: Counter,
 }
@@ -17,6 +18,8 @@ pub struct LimitCounts {
     pub evicted_for_slots: u64,
     /// Number of connections that were evicted to free buffer memory.
     pub evicted_for_memory: u64,
+    /// Number of connections that were closed after a response to free resources for other clients.
+    pub yielded: u64,
     /// Number of connections and proxied requests that exceeded the per-address limit.
     pub rejected_by_address: u64,
     /// Number of requests and responses that failed for lack of buffer memory.
@@ -28,6 +31,7 @@ impl Metrics {
         LimitCounts {
             evicted_for_slots: self.evicted_for_slots.get(),
             evicted_for_memory: self.evicted_for_memory.get(),
+            yielded: self.yielded.get(),
             rejected_by_address: self.rejected_by_address.get(),
             rejected_for_memory: self.rejected_for_memory.get(),
         }

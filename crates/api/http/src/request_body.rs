@@ -84,7 +84,10 @@ pub(super) async fn read(
                 true => BUFFER_BYTES_MAX,
                 false => 0,
             };
-            if !pool.grow(&mut lease, capacity + unleased).await {
+            if !pool
+                .grow(&mut lease, capacity + unleased, || exchange.claimant())
+                .await
+            {
                 shared.metrics.rejected_for_memory.increment();
                 return Err(RequestBodyError::OutOfMemory);
             }

@@ -5,6 +5,8 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use squorum_types::Claimant;
+use squorum_types::service::QuotaUsage;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
@@ -35,6 +37,8 @@ pub struct Server {
     sockets: Sockets,
     local_addresses: Arc<[SocketAddr]>,
     shared: Arc<Shared>,
+    /// The number of slots that the last eviction is still expected to free.
+    expected_slots: usize,
 }
 
 /// A handle for inspecting a server's addresses and statistics, whether or not the server is
@@ -69,6 +73,11 @@ impl ServerHandle {
     pub fn limit_counts(&self) -> LimitCounts {
         self.shared.metrics.read()
     }
+
+    /// Returns the usage of the client address with the most connections, if their number is limited.
+    pub fn quota_usage(&self) -> Option<QuotaUsage> {
+        self.shared.address_limit.as_ref()?.highest_usage()
+    }
 }
 
 impl Server {
@@ -83,6 +92,7 @@ impl Server {
             local_addresses: sockets.addresses().collect(),
             sockets,
             shared: Shared::new(ingress, limits),
+            expected_slots: 0,
         })
     }
 
@@ -136,20 +146,25 @@ impl Server {
         };
         let (table, limits) = (&self.shared.connections, &self.shared.limits);
         while table.count() >= limits.connections_max {
-            table.set_crowded(true);
-            let slots = limits.connections_max.div_ceil(EVICTED_SLOTS_DIVISOR);
-            table.evict(Resource::Slot, slots, limits);
-            while connections.try_join_next().is_some() {}
-            let _ = timeout(EVICTION_INTERVAL, connections.join_next()).await;
+            if self.expected_slots == 0 {
+                self.expected_slots = limits.connections_max.div_ceil(EVICTED_SLOTS_DIVISOR);
+                table.evict(Resource::Slot, self.expected_slots, limits);
+            }
+            if timeout(EVICTION_INTERVAL, connections.join_next())
+                .await
+                .is_err()
+            {
+                self.expected_slots = 0;
+            }
         }
-        table.set_crowded(false);
+        self.expected_slots = self.expected_slots.saturating_sub(1);
         let exchange = Exchange::new(limits.idle_timeout, limits.head_timeout);
         let source = Source::plain(
             accepted.client.ip(),
             &accepted.listener,
             &self.shared.ingress,
         );
-        exchange.set_network(source.client_network());
+        exchange.set_claimant(Claimant::unidentified(source.client_network()));
         (accepted, table.insert(exchange))
     }
 }
@@ -230,7 +245,7 @@ async fn open_and_serve<H: Handler>(
             limits.head_timeout,
         );
         let source = source.await.map_err(|error| error.to_string())?;
-        exchange.set_network(source.client_network());
+        exchange.set_claimant(Claimant::unidentified(source.client_network()));
         let limit = shared.address_limit.as_ref().zip(source.client_network());
         let admission = limit.map(|(limit, network)| limit.admit(network));
         let is_rejected = admission

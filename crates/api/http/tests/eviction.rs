@@ -11,6 +11,7 @@ use std::time::Duration;
 use http::{Request, Response};
 use hyper::body::Incoming;
 use squorum_http::{Connection, Handler, Limits, ResponseBody, Server, ServerHandle};
+use squorum_types::Claimant;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::sync::Notify;
@@ -53,8 +54,14 @@ impl Handler for Paths {
             "/large" => text = vec![b'x'; 20 * MIB].into(),
             "/medium" => text = vec![b'x'; 60_000].into(),
             "/poll" => {
+                to.identify(Claimant::new("1", ()));
                 self.polled.notify_one();
                 self.resume.notified().await;
+            }
+            "/yielding" => {
+                to.identify(Claimant::new("2", ()));
+                self.polled.notify_one();
+                to.interrupt().raised().await;
             }
             _ => {}
         }
@@ -153,6 +160,40 @@ async fn a_flood_evicts_only_its_own_connections() {
     assert!(read_all(slow).await.ends_with("done"));
     port.1.resume.notify_one();
     assert!(read_all(poll).await.ends_with("done"));
+}
+
+#[tokio::test]
+async fn the_oldest_poll_of_the_largest_holder_ends_early() {
+    let port = Port::start(Limits {
+        connections_max: 3,
+        eviction_grace: NEVER,
+        ..LIMITS
+    })
+    .await;
+    let mut polls = Vec::new();
+    for path in ["/poll", "/yielding", "/yielding"] {
+        let request = format!("GET {path} HTTP/1.1\r\n\r\n");
+        polls.push(port.send_from(2, &request).await);
+        port.1.polled.notified().await;
+    }
+    assert!(port.call(GET).await.ends_with("done"));
+    let response = read_all(polls.remove(1)).await;
+    assert!(response.contains("connection: close") && response.ends_with("done"));
+    let counts = port.0.limit_counts();
+    assert_eq!((counts.yielded, counts.evicted_for_slots), (1, 0));
+}
+
+#[tokio::test]
+async fn a_request_that_does_not_yield_is_evicted() {
+    let port = Port::start(Limits {
+        connections_max: 1,
+        ..LIMITS
+    })
+    .await;
+    let _stuck = port.send_from(2, "GET /poll HTTP/1.1\r\n\r\n").await;
+    port.1.polled.notified().await;
+    assert!(port.call(GET).await.ends_with("done"));
+    assert_eq!(port.0.limit_counts().evicted_for_slots, 1);
 }
 
 #[tokio::test]

@@ -13,6 +13,19 @@ pub struct Action<'a> {
     pub category: Category,
 }
 
+impl Action<'_> {
+    /// Returns `false` for health checks, and for the actions that clients call for every message.
+    pub(crate) fn may_be_expensive(&self) -> bool {
+        !matches!(self.category, Category::Messages | Category::Health)
+            && !matches!(self.name, "GetQueueUrl" | "GetQueueAttributes")
+    }
+
+    /// Returns `true` if the action changes a queue, a topic, a mapping or an identity.
+    pub(crate) fn changes_metadata(&self) -> bool {
+        self.category == Category::Write && matches!(self.service, "sqs" | "sns" | "lambda" | "iam")
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Permission {
     /// No policy is evaluated. The action may still require a [`Signature`].
@@ -53,8 +66,12 @@ pub enum Category {
     Peek,
     /// The action sends, receives or deletes messages. It is only audited if it is denied.
     Messages,
-    /// The action reads status or metrics. It is only audited if it is denied.
+    /// The action reports on queues, topics or the cluster. It is only audited if it is denied.
+    Report,
+    /// Like `Report`, but for the status and the metrics, which a low rate limit must not cut off.
     Monitoring,
+    /// The action checks the node's health. It is never counted against the request rate.
+    Health,
 }
 
 impl Category {
@@ -63,7 +80,7 @@ impl Category {
     }
 
     pub fn is_read_only(self) -> bool {
-        matches!(self, Category::Read | Category::Peek | Category::Monitoring)
+        !matches!(self, Category::Write | Category::Messages)
     }
 
     pub(crate) fn is_data(self) -> bool {

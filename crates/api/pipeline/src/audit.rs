@@ -140,30 +140,33 @@ impl AuditEvent {
             .iter()
             .find(|it| AccountId::parse(&it.account).is_some());
         let (now, id) = stamp(clock);
-        log.write(&Event {
-            time_ms: now.0,
-            event_id: &id.to_string(),
-            request_id: request.id,
-            service: self.service,
-            action: &self.name,
-            region: &self.region,
-            source_address: Some(request.origin.address),
-            endpoint: request.origin.endpoint.as_deref(),
-            user_agent: request.user_agent(),
-            identity,
-            parameters: self.parameters.take(),
-            response: self.response.take(),
-            error,
-            decided_by: self
-                .denial
-                .as_ref()
-                .and_then(|it| AuditedDecision::from_decision(&it.decision)),
-            resources: &self.resources,
-            account: owner_account.map_or(&self.account, |it| &it.account),
-            is_read_only: self.category.is_read_only(),
-            is_data: self.category.is_data(),
-            detail: self.detail(),
-        });
+        log.write(
+            request.claimant(),
+            &Event {
+                time_ms: now.0,
+                event_id: &id.to_string(),
+                request_id: request.id,
+                service: self.service,
+                action: &self.name,
+                region: &self.region,
+                source_address: Some(request.origin.address),
+                endpoint: request.origin.endpoint.as_deref(),
+                user_agent: request.user_agent(),
+                identity,
+                parameters: self.parameters.take(),
+                response: self.response.take(),
+                error,
+                decided_by: self
+                    .denial
+                    .as_ref()
+                    .and_then(|it| AuditedDecision::from_decision(&it.decision)),
+                resources: &self.resources,
+                account: owner_account.map_or(&self.account, |it| &it.account),
+                is_read_only: self.category.is_read_only(),
+                is_data: self.category.is_data(),
+                detail: self.detail(),
+            },
+        );
     }
 }
 

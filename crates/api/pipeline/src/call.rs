@@ -54,6 +54,11 @@ impl<'a> Call<'a> {
         action: Action<'_>,
     ) -> Self {
         let mut call = Call::unaudited(pipeline, backend, request, requester);
+        if let Some(connection) = request.connection
+            && call.requester.identifies_caller()
+        {
+            connection.identify(call.caller.claimant());
+        }
         if pipeline.audit().is_enabled() {
             let event = AuditEvent::new(call.requester.clone(), &call.caller, action);
             call.audit = Some(Box::new(Audit {
@@ -91,10 +96,19 @@ impl<'a> Call<'a> {
         let (action, request_id) = (operation.action(), self.request.id);
         self.audit(|event| event.set_action(action));
         let span = tracing::debug_span!("request", action = action.name, request_id);
+        let takes_turns = action.may_be_expensive() && self.request.connection.is_some();
+        let (turns, claimant) = (
+            &self.pipeline.turns,
+            takes_turns.then(|| self.request.claimant()),
+        );
         // Box the future because it is large, and we do not want to copy it around on every
         // request.
         let steps = Box::pin(self.steps(&mut operation).instrument(span));
-        let result = catch_panic(steps).await.unwrap_or_else(|| {
+        let result = match claimant {
+            Some(claimant) => Box::pin(turns.run(claimant, catch_panic(steps))).await,
+            None => catch_panic(steps).await,
+        };
+        let result = result.unwrap_or_else(|| {
             let action = operation.action().name;
             tracing::error!(action, request_id, "request panicked");
             Err(AccessError::Internal.into())
@@ -106,11 +120,7 @@ impl<'a> Call<'a> {
         if let Err(error) = self.admit(operation.action()) {
             return Err(self.reject_early(error).into());
         }
-        let (limiter, rate) = (
-            &self.pipeline.rate_limiter,
-            self.options().requests_per_second_max,
-        );
-        limiter.admit(rate, self.request, &self.requester, operation.action())?;
+        (self.pipeline.rate_limiter).admit(self, operation.action())?;
         let input = operation.decode()?;
         let action = operation.action();
         let is_audited = self.audit.is_some() && action.category.is_always_audited();
@@ -131,6 +141,10 @@ impl<'a> Call<'a> {
                 return Err(error.into());
             }
         }
+        let _share = match action.changes_metadata() {
+            true => Some(Box::pin(self.pipeline.admit_change(&self.caller)).await?),
+            false => None,
+        };
         self.audit(AuditEvent::set_authorized);
         let target = Authorized::new(target);
         let output = operation.execute(self, input, target).await?;

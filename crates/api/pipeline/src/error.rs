@@ -57,11 +57,8 @@ pub enum AccessError {
          receiving them, use GET /queues/{{account}}/{{name}}/messages."
     )]
     ReceiveFromBrowser,
-    #[error(
-        "Rate exceeded: --max-requests-per-second allows {limit} requests per second for each \
-         access key."
-    )]
-    RateExceeded { limit: std::num::NonZeroU32 },
+    #[error("Rate exceeded: --max-requests-per-second limits this caller to {limit} per second.")]
+    RateExceeded { limit: u64 },
     #[error("The service is unavailable. Please retry your request.")]
     Unavailable,
     #[error("We encountered an internal error. Please try again.")]

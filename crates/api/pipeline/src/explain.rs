@@ -60,6 +60,7 @@ impl Pipeline {
             head: &head,
             body: &Bytes::new(),
             origin: &Origin::direct(Ipv4Addr::UNSPECIFIED.into()),
+            connection: None,
             needs_known_host: false,
         };
         let mut requester = Requester::unchecked(backend);

@@ -35,6 +35,7 @@ mod queue;
 mod rate_limit;
 mod requester;
 mod resource;
+mod turns;
 mod web_identity;
 
 pub use self::action::{Action, Category, Permission, Signature};
@@ -52,3 +53,4 @@ pub use self::pipeline::{Options, Pipeline};
 pub use self::port::{Outcome, Port, Request};
 pub use self::requester::Requester;
 pub use self::resource::{AccessRequest, Requirement, Resource, Tags};
+pub use self::turns::Turns;

@@ -1,19 +1,27 @@
 //! State that is shared by all requests on a node.
 
 use std::net::IpAddr;
-use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::Backend;
 use squorum_audit::{AuditLog, SignatureThrottle};
 use squorum_identities::{Credential, ObservedDenials};
-use tokio::time::Instant;
+use squorum_shares::{Pool, Share};
+use squorum_types::Caller;
+use squorum_types::service::{Quota, QuotaUsage};
+use tokio::time::{Instant, timeout};
 
 use crate::metrics::Rejections;
 use crate::queue::QueuePolicies;
 use crate::rate_limit::RateLimiter;
+use crate::turns::Turns;
 use crate::{AccessError, AllowedHosts, Call, Port, RejectionCounts, Request, Requester, Served};
+
+/// Maximum number of concurrent changes to the metadata. The metadata group applies changes in order
+/// of arrival, so this limits how many changes of one caller can be ahead of another caller's.
+const CHANGES_MAX: usize = 64;
+const CHANGE_WAIT_MAX: Duration = Duration::from_secs(10);
 
 /// Node settings that apply to every request.
 #[derive(Clone, Debug, Default)]
@@ -26,8 +34,8 @@ pub struct Options {
     pub allows_unsigned_unsubscribe: bool,
     /// Whether a request for a queue that does not exist creates the queue.
     pub auto_creates_queues: bool,
-    /// Maximum rate of requests for each access key.
-    pub requests_per_second_max: Option<NonZeroU32>,
+    /// Maximum number of requests per second for each access key.
+    pub request_rate: Quota,
 }
 
 /// Authenticates, authorizes and audits requests. All ports of a node share a single pipeline.
@@ -42,6 +50,8 @@ pub struct Pipeline {
     /// A dummy credential. If a request uses an unknown access key, we check its signature against
     /// this one, so that response times do not reveal whether the key exists.
     pub(crate) decoy: Credential,
+    pub turns: Turns,
+    changes: Pool,
     audit: AuditLog,
     failures: SignatureThrottle,
     started: Instant,
@@ -56,6 +66,8 @@ impl Pipeline {
             queue_policies: QueuePolicies::default(),
             denials,
             decoy: Credential::dummy(),
+            turns: Turns::default(),
+            changes: Pool::new(CHANGES_MAX),
             audit,
             failures: SignatureThrottle::default(),
             started: Instant::now(),
@@ -73,6 +85,16 @@ impl Pipeline {
     /// Returns the number of requests that exceeded the rate limit of their access key.
     pub fn rate_rejections(&self) -> u64 {
         self.rate_limiter.rejected.get()
+    }
+
+    /// Returns the recent request rates of the callers that have a limit.
+    pub fn rate_usage(&self) -> Vec<QuotaUsage> {
+        self.rate_limiter.usage(Instant::now())
+    }
+
+    pub(crate) async fn admit_change(&self, caller: &Caller) -> Result<Share, AccessError> {
+        let share = timeout(CHANGE_WAIT_MAX, self.changes.acquire(caller.claimant(), 1));
+        share.await.map_err(|_| AccessError::Unavailable)
     }
 
     pub fn audit(&self) -> &AuditLog {

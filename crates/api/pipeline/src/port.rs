@@ -6,7 +6,8 @@ use crate::Backend;
 use bytes::Bytes;
 use http::header::{ORIGIN, USER_AGENT};
 use http::request::Parts;
-use squorum_http::Origin;
+use squorum_http::{Connection, Origin};
+use squorum_types::Claimant;
 
 use crate::{AccessError, Action, Authentication, Call, Served};
 
@@ -18,6 +19,8 @@ pub struct Request<'a> {
     pub head: &'a Parts,
     pub body: &'a Bytes,
     pub origin: &'a Origin,
+    /// The connection on which the request arrived, or `None` if the node made the request itself.
+    pub connection: Option<&'a Connection>,
     /// Whether the `Host` header must be an allowed host even if the request does not appear to
     /// come from a browser. This does not apply to requests with verified credentials.
     pub needs_known_host: bool,
@@ -28,6 +31,14 @@ impl<'a> Request<'a> {
     pub fn is_from_browser(&self) -> bool {
         let headers = &self.head.headers;
         headers.contains_key(ORIGIN) || headers.contains_key("sec-fetch-site")
+    }
+
+    /// Returns the claimant of the request's connection. Before the request has been authenticated,
+    /// this is the caller of the previous request.
+    pub fn claimant(&self) -> Claimant {
+        self.connection
+            .map(Connection::claimant)
+            .unwrap_or_default()
     }
 
     pub(crate) fn user_agent(&self) -> Option<&'a str> {

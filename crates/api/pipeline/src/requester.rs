@@ -71,6 +71,14 @@ impl Requester {
         self.credential.is_some() || self.method == Authentication::Owner
     }
 
+    /// Returns `true` if the request's caller can be believed. Without authentication, any claim is.
+    pub(crate) fn identifies_caller(&self) -> bool {
+        match self.method {
+            Authentication::None | Authentication::Owner => false,
+            _ => self.credential.is_some() || !self.is_enforced(),
+        }
+    }
+
     /// Performs the access checks that do not depend on a resource, such as whether the action
     /// requires a signature.
     pub(crate) fn admit(&mut self, action: Action<'_>) -> Result<(), AccessError> {

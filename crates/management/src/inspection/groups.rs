@@ -6,7 +6,7 @@ use squorum_queue::{PeekedGroup, peek_groups};
 use squorum_store::{StateStore, Store, StoreError};
 use squorum_types::service::{MessageState, QueueInfo, ServiceError};
 use squorum_types::{Feature, MessageId, NodeId, PartitionId, ShardId, Timestamp};
-use tokio::time::{Instant, timeout_at};
+use tokio::time::Instant;
 
 use super::peek;
 use squorum_node::encryption::id_and_sent_at;
@@ -85,8 +85,8 @@ impl Inspector {
         let shard = self.gateway.find_shard(partition)?;
         if !shard.has_feature(Feature::MessageActions) {
             // The leader may run a version that cannot list groups, so use the local replica.
-            let permit = timeout_at(deadline, self.gateway.limits.peeks.acquire()).await;
-            let _permit = permit.map_err(|_| unavailable(TOO_MANY_PEEKS))?;
+            let share = self.gateway.admit_peek(partition.queue, deadline).await;
+            let _share = share.ok_or(unavailable(TOO_MANY_PEEKS))?;
             let read = move |store: &StateStore, shard| read(store, shard, partition, &request);
             let list = self
                 .gateway

@@ -135,9 +135,11 @@ impl Encryptor {
         });
         newest.await.map_err(|error| match error {
             ChangeError::Store(error) => error,
-            ChangeError::Conflict | ChangeError::FeatureNotEnabled => RecordError::Unavailable {
-                reason: "the account's encryption key has not been created yet",
-            },
+            ChangeError::Conflict | ChangeError::FeatureNotEnabled | ChangeError::Quota(_) => {
+                RecordError::Unavailable {
+                    reason: "the account's encryption key has not been created yet",
+                }
+            }
         })
     }
 

@@ -12,7 +12,7 @@ use tokio::time::timeout;
 
 use crate::error::failed_read;
 use crate::operations::Gateway;
-use crate::quotas::REJECT_AGE_MAX;
+use crate::quotas::{MetadataReservation, REJECT_AGE_MAX};
 
 /// The partitions of a queue that is being created. Keep this until the queue has been created.
 pub(super) struct NewPartitions {
@@ -99,6 +99,25 @@ impl Gateway {
         let store = &self.groups.store;
         self.quotas.check_creation(store, rules).await?;
         Ok(CreationPermit::holding(guard))
+    }
+
+    /// Reserves metadata quota for a queue, unless it already exists or is a delivery queue.
+    pub(super) async fn reserve_queue(
+        &self,
+        caller: &Caller,
+        name: &QueueName,
+        bytes: usize,
+    ) -> Result<Option<MetadataReservation>, ServiceError> {
+        if name.is_internal() || !self.quotas.limits_metadata(&caller.account) {
+            return Ok(None);
+        }
+        self.groups.meta.catch_up().await?;
+        match self.exists(caller, NewResource::Queue(name))? {
+            true => Ok(None),
+            false => Ok(self
+                .quotas
+                .reserve_metadata(&caller.account, bytes as i64)?),
+        }
     }
 
     fn exists(&self, caller: &Caller, resource: NewResource<'_>) -> Result<bool, ServiceError> {

@@ -9,9 +9,10 @@ use std::time::Duration;
 use squorum_consensus::Leadership;
 use squorum_proto::queue::Tick;
 use squorum_proto::queue::command::Operation;
+use squorum_shares::Share;
 use squorum_store::{StateStore, StoreError};
 use squorum_types::service::ServiceError;
-use squorum_types::{NodeId, PartitionId, ShardId};
+use squorum_types::{Claimant, NodeId, PartitionId, QueueId, ShardId};
 use tokio::time::{Instant, timeout_at};
 
 use crate::error::unavailable;
@@ -40,17 +41,25 @@ impl Gateway {
         read: impl FnOnce(&StateStore, ShardId) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<Option<T>, Option<NodeId>> {
         let (shard, replica) = self.replica_of(partition)?;
-        // Acquire the permit first, so that a waiting request does not hold any resources.
-        let Ok(permit) = timeout_at(deadline, self.limits.peeks.acquire()).await else {
+        // Acquire the share first, so that a waiting request does not hold any resources.
+        let Some(_share) = self.admit_peek(partition.queue, deadline).await else {
             return Ok(None);
         };
-        let _permit = permit.map_err(|_| None)?;
         self.process_due_timers(shard, &replica, partition).await?;
         let found = self
             .inspect_replica(shard.id, partition, read)
             .await
             .ok_or(None)?;
         check_leader(&replica).map(|()| Some(found))
+    }
+
+    /// Waits until a queue may be read. The leader does not know the caller of a forwarded peek, so
+    /// the peek is charged to the queue and its account.
+    pub async fn admit_peek(&self, queue: QueueId, deadline: Instant) -> Option<Share> {
+        let info = self.groups.meta.queue(queue).ok().flatten();
+        let claimant = Claimant::new(info.as_ref().map_or("", |it| it.account.as_str()), queue);
+        let share = self.limits.peeks.acquire(claimant, 1);
+        timeout_at(deadline, share).await.ok()
     }
 
     /// Returns the shard of a partition and its local replica. If there is no replica, the error

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use squorum_shares::Pool;
 use tokio::sync::Semaphore;
 
 use crate::options::NodeOptions;
@@ -11,11 +12,11 @@ use crate::options::NodeOptions;
 const PEEKS_MAX: usize = 2;
 
 pub struct Limits {
-    /// Limits the total size of pending sends. Each permit represents 1 KiB.
-    pub(super) send_kibibytes: Arc<Semaphore>,
+    /// Limits the total size of pending sends. Each unit represents 1 KiB.
+    pub(super) send_kibibytes: Pool,
     /// Limits the number of concurrent receives, including waiting long polls.
     pub(super) receives: Arc<Semaphore>,
-    pub peeks: Semaphore,
+    pub(super) peeks: Pool,
     /// Maximum number of in-flight messages per queue.
     pub(super) in_flight_max: u64,
     /// Whether to skip the 60-second wait that normally applies before a deleted queue can be
@@ -26,9 +27,9 @@ pub struct Limits {
 impl Limits {
     pub(crate) fn new(options: &NodeOptions) -> Limits {
         Limits {
-            send_kibibytes: Arc::new(Semaphore::new(options.send_bytes_max / 1024)),
+            send_kibibytes: Pool::new(options.send_bytes_max / 1024),
             receives: Arc::new(Semaphore::new(options.receives_max)),
-            peeks: Semaphore::new(PEEKS_MAX),
+            peeks: Pool::fillable(PEEKS_MAX),
             in_flight_max: options.limits.in_flight_max,
             immediate_recreate_and_purge: options.immediate_recreate_and_purge,
         }

@@ -37,6 +37,7 @@ const COMMAND_BYTES_MAX: usize = 8 << 20;
 impl Gateway {
     pub(super) async fn fan_out(
         &self,
+        caller: &Caller,
         publish: &Publish,
     ) -> Result<Vec<SentMessage>, ServiceError> {
         if !self.groups.shards.all_have(Feature::Topics) {
@@ -63,7 +64,7 @@ impl Gateway {
         let bytes = command.encoded_len();
         check_size(bytes)?;
         let terms = RequestOptions {
-            admission: Some(self.admit_to_memory(command.publications.len(), bytes)?),
+            admission: Some(self.admit_to_memory(caller, command.publications.len(), bytes)?),
             fresh: None,
         };
         let topic_shard = self.groups.shards.require(topic_shard)?;
@@ -223,7 +224,7 @@ impl Topics for Gateway {
         caller: &Caller,
         publish: Authorized<Publish>,
     ) -> Result<Vec<SentMessage>, ServiceError> {
-        let sent = self.fan_out(&publish).await?;
+        let sent = self.fan_out(caller, &publish).await?;
         let publications = publish.publications.iter().zip(&sent);
         for (new, _) in publications.filter(|(publication, sent)| publication.id == sent.id) {
             let size = new.notification.message.len();

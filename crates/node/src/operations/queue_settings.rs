@@ -12,6 +12,10 @@ use squorum_types::{Caller, Permission, QueueTags};
 
 use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
+use crate::quotas::pair_bytes;
+
+/// The approximate size of the statement that `AddPermission` adds to a policy.
+const PERMISSION_BYTES: i64 = 256;
 
 impl Gateway {
     pub(crate) async fn tag_queue(
@@ -20,6 +24,10 @@ impl Gateway {
         queue: &QueueInfo,
         tags: QueueTags,
     ) -> Result<(), ServiceError> {
+        let old = self.groups.meta.tags(queue.id)?.unwrap_or_default();
+        let replaced = old.iter().filter(|(key, _)| tags.contains_key(*key));
+        let growth = pair_bytes(tags.iter()) as i64 - pair_bytes(replaced) as i64;
+        let _reservation = self.quotas.reserve_metadata(&queue.account, growth)?;
         let tag = TagQueue {
             queue: queue.id,
             tags,
@@ -75,6 +83,7 @@ impl Gateway {
         queue: &QueueInfo,
         permission: Permission,
     ) -> Result<(), ServiceError> {
+        let _reservation = (self.quotas).reserve_metadata(&queue.account, PERMISSION_BYTES)?;
         let label = permission.label.clone();
         let command = Command::AddPermission(Box::new(AddPermission {
             queue: queue.id,

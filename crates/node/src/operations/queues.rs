@@ -29,6 +29,7 @@ use tokio::time::Instant;
 
 use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
+use crate::quotas::queue_bytes;
 use crate::routing;
 
 /// When a dead-letter queue changes, at most this many of its source queues are reconfigured
@@ -53,6 +54,8 @@ impl Gateway {
         } = request;
         let policy = attributes.redrive_policy.clone();
         let (account, region) = (caller.account.clone(), caller.region.clone());
+        let bytes = queue_bytes(&attributes, &tags);
+        let _reservation = self.reserve_queue(caller, &name, bytes).await?;
         let partitions = self.new_partitions(&name, &attributes)?;
         let deduplication_key = match attributes.is_fifo() {
             true => self.cluster_keys.current_deduplication_key().await?,
@@ -154,6 +157,10 @@ impl Gateway {
     ) -> Result<(), ServiceError> {
         let request_id = self.request_id();
         let policy = changes.redrive_policy.clone().flatten();
+        let length = |policy: Option<&str>| policy.map_or(0, str::len) as i64;
+        let old = length(queue.attributes.policy.as_deref());
+        let growth = (changes.policy.as_ref()).map_or(0, |new| length(new.as_deref()) - old);
+        let _reservation = self.quotas.reserve_metadata(&queue.account, growth)?;
         let affects_sources = changes.redrive_allow_policy.is_some();
         let set = SetAttributes {
             queue: queue.id,

@@ -1,15 +1,15 @@
 //! Decides whether an account may create another queue or topic.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use squorum_store::{StateStore, StoreError, View};
 use squorum_types::service::{NewResource, QuotaError, ResourceKind, ServiceError};
 use squorum_types::{AccountId, Caller, Region};
 use tokio::sync::OwnedMutexGuard;
 
+use super::AccountQuotas;
 use super::inventory::Inventory;
 use super::regions::{CUSTOM_REGIONS_MAX, is_custom};
-use super::{AccountQuotas, CREATION_LOCKS};
 use crate::error::{failed_read, internal};
 
 /// The quota rules that apply to a request to create a queue or topic.
@@ -20,11 +20,12 @@ pub(crate) struct CreationRules {
     region: Region,
     is_region_forbidden: bool,
     counts_custom_regions: bool,
-    count_max: Option<usize>,
+    count_max: Option<u64>,
 }
 
 impl CreationRules {
-    fn check(&self, meta: &impl View) -> Result<Option<QuotaError>, StoreError> {
+    /// `count` is the number of resources of this kind that the account has.
+    fn check(&self, meta: &impl View, count: u64) -> Result<Option<QuotaError>, StoreError> {
         let (kind, account, region) = (self.kind, &self.account, self.region.clone());
         if self.is_region_forbidden {
             return Ok(Some(QuotaError::RegionNotAllowed { kind, region }));
@@ -35,7 +36,7 @@ impl CreationRules {
             kind,
         };
         if self.counts_custom_regions
-            && inventory.count_in(&region, 1)? == 0
+            && !inventory.uses(&region)?
             && inventory.has_too_many_custom_regions()?
         {
             let limit = CUSTOM_REGIONS_MAX;
@@ -45,12 +46,8 @@ impl CreationRules {
                 limit,
             }));
         }
-        Ok(match self.count_max {
-            Some(limit) if inventory.count(limit)? >= limit => {
-                Some(QuotaError::TooMany { kind, limit })
-            }
-            _ => None,
-        })
+        let reached = self.count_max.filter(|limit| count >= *limit);
+        Ok(reached.map(|limit| QuotaError::TooMany { kind, limit }))
     }
 }
 
@@ -58,8 +55,16 @@ impl AccountQuotas {
     /// Acquires a lock that prevents an account from creating several queues or topics concurrently
     /// through this node.
     pub(crate) async fn lock_creations(&self, account: &AccountId) -> OwnedMutexGuard<()> {
-        let index = account.as_str().parse().unwrap_or(0_u64) % CREATION_LOCKS as u64;
-        let lock = Arc::clone(&self.creation_locks[index as usize]);
+        let lock = {
+            let mut locks = self.creation_locks.lock();
+            locks.retain(|_, lock| lock.strong_count() > 0);
+            let lock = locks
+                .get(account)
+                .and_then(Weak::upgrade)
+                .unwrap_or_default();
+            locks.insert(account.clone(), Arc::downgrade(&lock));
+            lock
+        };
         lock.lock_owned().await
     }
 
@@ -70,10 +75,15 @@ impl AccountQuotas {
         rules: CreationRules,
     ) -> Result<(), ServiceError> {
         let store = store.clone();
-        let checked = tokio::task::spawn_blocking(move || rules.check(&store)).await;
+        let usage = self.metadata.as_ref().map(|it| it.of(&rules.account));
+        let count = usage.map_or(0, |usage| match rules.kind {
+            ResourceKind::Queue => usage.queues.unsigned_abs(),
+            ResourceKind::Topic => usage.topics.unsigned_abs(),
+        });
+        let checked = tokio::task::spawn_blocking(move || rules.check(&store, count)).await;
         let checked = checked.map_err(|error| internal(&error.to_string()))?;
         match checked.map_err(failed_read)? {
-            Some(error) => Err(self.reject(error)),
+            Some(error) => Err(self.reject(error).into()),
             None => Ok(()),
         }
     }
@@ -84,10 +94,11 @@ impl AccountQuotas {
         caller: &Caller,
         resource: NewResource<'_>,
     ) -> Option<CreationRules> {
-        let (kind, count_max) = match resource {
-            NewResource::Queue(_) => (ResourceKind::Queue, self.options.queues_max),
-            NewResource::Topic { .. } => (ResourceKind::Topic, self.options.topics_max),
+        let (kind, quota) = match resource {
+            NewResource::Queue(_) => (ResourceKind::Queue, &self.options.queues),
+            NewResource::Topic { .. } => (ResourceKind::Topic, &self.options.topics),
         };
+        let count_max = quota.of(&caller.account);
         let allowed = &self.options.allowed_regions;
         let is_region_forbidden = !allowed.is_empty() && !allowed.contains(&caller.region);
         // A policy can restrict a caller to certain resource names, but the caller could still

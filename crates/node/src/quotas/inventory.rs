@@ -1,4 +1,4 @@
-//! Counts an account's queues or topics in a replica of the metadata.
+//! Finds the regions in which an account has queues or topics.
 
 use squorum_meta::read;
 use squorum_records::{RecordKey, RecordKind};
@@ -16,25 +16,12 @@ pub(super) struct Inventory<'a, V> {
 }
 
 impl<V: View> Inventory<'_, V> {
-    /// Counts the resources in all regions, up to `count_max`.
-    pub(super) fn count(&self, count_max: usize) -> Result<usize, StoreError> {
+    pub(super) fn uses(&self, region: &Region) -> Result<bool, StoreError> {
         if self.kind == ResourceKind::Queue {
-            return read::count_queues(self.meta, self.account, None, count_max);
-        }
-        let mut count = 0;
-        for region in self.topic_regions()? {
-            count += self.count_in(&region, count_max - count)?;
-        }
-        Ok(count)
-    }
-
-    /// Counts the resources in one region, up to `count_max`.
-    pub(super) fn count_in(&self, region: &Region, count_max: usize) -> Result<usize, StoreError> {
-        if self.kind == ResourceKind::Queue {
-            return read::count_queues(self.meta, self.account, Some(region), count_max);
+            return read::has_queues(self.meta, self.account, region);
         }
         let prefix = records::topic(&TopicArn::prefix(region, self.account));
-        read::count_records(self.meta, prefix.as_bytes()..&prefix.end(), count_max)
+        Ok(!read::records(self.meta, prefix.as_bytes()..&prefix.end(), 1)?.is_empty())
     }
 
     pub(super) fn has_too_many_custom_regions(&self) -> Result<bool, StoreError> {
@@ -44,7 +31,7 @@ impl<V: View> Inventory<'_, V> {
         };
         let mut used = 0;
         for region in regions.iter().filter(|region| is_custom(region)) {
-            used += self.count_in(region, 1)?;
+            used += usize::from(self.uses(region)?);
         }
         Ok(used >= CUSTOM_REGIONS_MAX)
     }

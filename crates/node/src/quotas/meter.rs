@@ -155,13 +155,18 @@ mod tests {
     #![allow(clippy::unwrap_used)]
 
     use squorum_store::memory::MemoryStore;
+    use squorum_types::service::Quota;
     use squorum_types::{AccountId, PartitionId, QueueId};
 
     use super::*;
 
     #[tokio::test]
     async fn only_the_current_meter_of_a_shard_takes_its_bytes_away() {
-        let (stored, store, shard) = (StoredBytes::new(100), MemoryStore::new(), ShardId(3));
+        let quota = Quota {
+            default: Some(100),
+            ..Quota::default()
+        };
+        let (stored, store, shard) = (StoredBytes::new(quota), MemoryStore::new(), ShardId(3));
         let [old, new] = [(); 2].map(|()| Meter::start(&stored, &store.handle(), shard).unwrap());
         let generation = Generation {
             partition: PartitionId {

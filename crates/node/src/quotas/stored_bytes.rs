@@ -1,6 +1,5 @@
 //! Enforces the quota on the number of bytes that an account stores.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -8,7 +7,7 @@ use parking_lot::{Mutex, MutexGuard};
 use squorum_meta::read;
 use squorum_proto::gateway::AccountBytes;
 use squorum_store::View;
-use squorum_types::service::QuotaError;
+use squorum_types::service::{Quota, QuotaError};
 use squorum_types::{AccountId, ShardId};
 use tokio::sync::Notify;
 
@@ -16,12 +15,9 @@ use super::cluster_usage::ClusterUsage;
 use super::ledger::{Ledger, add};
 use super::refresh::{ADMIT_AGE_MAX, REJECT_AGE_MAX};
 
-/// Maximum number of accounts that are reported in metrics.
-const OBSERVED_MAX: usize = 1_000;
-
 #[derive(Debug)]
 pub(crate) struct StoredBytes {
-    bytes_max: u64,
+    quota: Quota,
     pub(super) ledger: Mutex<Ledger>,
     /// For each account, the total size of the sends that this node has accepted but not yet
     /// completed. To avoid deadlock, always lock `ledger` before this field.
@@ -44,9 +40,9 @@ pub(crate) struct Reservation {
 }
 
 impl StoredBytes {
-    pub(super) fn new(bytes_max: u64) -> Arc<StoredBytes> {
+    pub(super) fn new(quota: Quota) -> Arc<StoredBytes> {
         Arc::new(StoredBytes {
-            bytes_max,
+            quota,
             ledger: Mutex::default(),
             reserved: Mutex::default(),
             cluster: Mutex::default(),
@@ -76,15 +72,18 @@ impl StoredBytes {
         meta: &impl View,
         account: &AccountId,
         bytes: u64,
-    ) -> Result<Reservation, QuotaError> {
+    ) -> Result<Option<Reservation>, QuotaError> {
+        let Some(bytes_max) = self.quota.of(account) else {
+            return Ok(None);
+        };
         if !self.is_older_than(ADMIT_AGE_MAX)
-            && let Ok(reservation) = self.try_reserve(meta, account, bytes)
+            && let Ok(reservation) = self.try_reserve(meta, account, bytes, bytes_max)
         {
-            return Ok(reservation);
+            return Ok(Some(reservation));
         }
         // Box the future so that this rare path does not increase the size of every request future.
         Box::pin(self.refresh(REJECT_AGE_MAX)).await;
-        self.try_reserve(meta, account, bytes)
+        self.try_reserve(meta, account, bytes, bytes_max).map(Some)
     }
 
     fn try_reserve(
@@ -92,6 +91,7 @@ impl StoredBytes {
         meta: &impl View,
         account: &AccountId,
         bytes: u64,
+        bytes_max: u64,
     ) -> Result<Reservation, QuotaError> {
         let (ledger, mut reserved) = (self.lock_ledger(meta), self.reserved.lock());
         let pending = reserved.get(account).map_or(0, |sum| sum.unsigned_abs());
@@ -99,9 +99,9 @@ impl StoredBytes {
         if self
             .bytes_of(&ledger, &account)
             .saturating_add(pending + bytes)
-            > self.bytes_max
+            > bytes_max
         {
-            let limit_mib = self.bytes_max >> 20;
+            let limit_mib = bytes_max >> 20;
             return Err(QuotaError::StoredBytes { account, limit_mib });
         }
         add(&mut reserved, &account, bytes as i64);
@@ -135,18 +135,16 @@ impl StoredBytes {
     pub(crate) fn is_full(&self, account: &AccountId) -> bool {
         // The caller cannot wait, so the refresh that this may request serves its next call.
         self.is_older_than(ADMIT_AGE_MAX);
-        self.bytes_of(&self.ledger.lock(), account) >= self.bytes_max
+        let bytes = self.bytes_of(&self.ledger.lock(), account);
+        self.quota.of(account).is_some_and(|limit| bytes >= limit)
     }
 
-    pub(super) fn largest(&self, meta: &impl View) -> Vec<(AccountId, u64)> {
+    pub(super) fn by_account(&self, meta: &impl View) -> Vec<(AccountId, u64)> {
         let cluster = self.cluster.lock().as_ref().map(|it| it.totals.clone());
-        let mut accounts: Vec<_> = match cluster {
+        match cluster {
             Some(totals) => totals.into_iter().collect(),
             None => self.lock_ledger(meta).accounts().collect(),
-        };
-        accounts.sort_by_key(|(_, bytes)| Reverse(*bytes));
-        accounts.truncate(OBSERVED_MAX);
-        accounts
+        }
     }
 }
 

@@ -25,6 +25,7 @@ use tokio::time::{Instant, sleep};
 pub(crate) use self::rows::{encrypt_row, is_secret};
 use crate::error::{failed_read, unexpected_outcome};
 use crate::proposals::MetaHandle;
+use crate::quotas::AccountQuotas;
 
 /// While authentication is disabled, a node's metadata may be this many times older, because the
 /// only change that could affect a request is that authentication gets enabled.
@@ -42,6 +43,7 @@ pub struct RecordStore {
     pub(crate) entropy: Arc<dyn Entropy>,
     /// This node's master keys, or `None` if encryption at rest is not configured.
     pub(crate) master_key_ring: Option<Arc<MasterKeyRing>>,
+    pub(crate) quotas: Arc<AccountQuotas>,
 }
 
 #[async_trait]
@@ -146,7 +148,9 @@ impl RecordStore {
 
     /// Proposes a change and waits until the local replica has applied it.
     async fn change_records(&self, change: Change) -> Result<(), ChangeError> {
-        let command = Command::ChangeRecords(Box::new(self.to_stored(change)?));
+        let change = self.to_stored(change)?;
+        let _reservations = self.quotas.reserve_records(&self.store, &change)?;
+        let command = Command::ChangeRecords(Box::new(change));
         match self.meta.propose(&command).await.map_err(record_error)? {
             Outcome::Records(RecordsOutcome::Changed { .. }) => Ok(()),
             Outcome::Records(RecordsOutcome::Stale) => Err(ChangeError::Conflict),

@@ -17,6 +17,7 @@ use tokio::sync::{Notify, watch};
 use super::directory::Directory;
 use super::identities::IdentityCache;
 use super::recent_outcomes::RecentOutcomes;
+use crate::quotas::MetadataUsage;
 use crate::restore_fence::RestoreFence;
 
 /// The index and outcome of an applied metadata entry. Each entry contains exactly one command.
@@ -33,6 +34,7 @@ pub(crate) struct MetaState {
     meta: Meta,
     directory: Directory,
     identities: IdentityCache,
+    usage: Option<Arc<MetadataUsage>>,
     notifiers: TaskNotifiers,
     recent: RecentOutcomes,
     membership: MembershipSender,
@@ -64,7 +66,7 @@ pub(crate) struct TaskNotifiers {
 impl MetaState {
     pub(crate) fn open(
         store: &StateStore,
-        (directory, identities): (Directory, IdentityCache),
+        (directory, identities, usage): (Directory, IdentityCache, Option<Arc<MetadataUsage>>),
         notifiers: TaskNotifiers,
         recent: RecentOutcomes,
         membership: MembershipSender,
@@ -74,6 +76,7 @@ impl MetaState {
         let meta = Meta::open(store)?;
         membership.publish(read::membership(store)?);
         identities.invalidate(read::record_revision(store)?);
+        usage.iter().try_for_each(|usage| usage.load(store))?;
         fence.publish(&RestoreState::read(store)?);
         fence.adopt(fence.last_finished().number);
         Ok(MetaState {
@@ -81,6 +84,7 @@ impl MetaState {
             meta,
             directory,
             identities,
+            usage,
             notifiers,
             recent,
             membership,
@@ -169,6 +173,10 @@ impl ReplicatedState for MetaState {
         Ok(applied)
     }
 
+    fn committing(&mut self, txn: &Overlay<'_, StateStore>) -> Result<(), StoreError> {
+        self.usage.iter().try_for_each(|usage| usage.record(txn))
+    }
+
     fn committed(&mut self, _index: u64) {
         for change in self.changed.drain(..) {
             self.directory.invalidate(&change.key);
@@ -203,6 +211,7 @@ impl ReplicatedState for MetaState {
         self.directory.clear();
         self.identities.invalidate(read::record_revision(store)?);
         self.fence.publish(&RestoreState::read(store)?);
+        self.usage.iter().try_for_each(|usage| usage.load(store))?;
         self.recent.clear();
         self.notifiers.work.notify_one();
         self.notifiers.moves.notify_one();

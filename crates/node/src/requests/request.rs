@@ -6,9 +6,10 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use squorum_proto::queue::Release;
 use squorum_proto::queue::command::Operation;
+use squorum_shares::Share;
 use squorum_types::PartitionId;
 use squorum_types::service::PendingReceive;
-use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot};
 
 use super::numbers::{OpenNumber, SequenceNumbers};
 use super::outcome::{CommandResult, OperationError};
@@ -56,7 +57,7 @@ pub struct RequestOptions {
 }
 
 /// A capacity permit that is shared by all operations of one client request.
-pub(crate) type Admission = Arc<OwnedSemaphorePermit>;
+pub(crate) type Admission = Arc<Share>;
 
 pub(crate) type Reply = Result<CommandResult, OperationError>;
 

@@ -31,6 +31,7 @@ pub(super) fn new_gateway(
         view: parts.view.clone(),
         entropy: Arc::clone(&parts.entropy),
         master_key_ring: options.master_keys.clone(),
+        quotas: Arc::clone(&parts.quotas),
     });
     let kms_cluster_id = parts.fence.last_finished().kms_cluster_id;
     Gateway {

@@ -406,6 +406,7 @@ impl Client {
             visibility_timeout_seconds: None,
             wait_time_seconds: Some(wait_time_seconds),
             attempt_id: attempt_id.to_owned(),
+            interrupt: squorum_types::Interrupt::default(),
         };
         let mut delivery = self
             .0

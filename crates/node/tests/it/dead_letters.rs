@@ -54,6 +54,7 @@ async fn take_all(
             visibility_timeout_seconds: Some(30),
             wait_time_seconds: Some(1),
             attempt_id: String::new(),
+            interrupt: squorum_types::Interrupt::default(),
         };
         let mut delivery = client
             .0

@@ -12,13 +12,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::{StreamExt, stream};
-use squorum_types::lease_handle;
+use squorum_shares::{Pool, Share};
 use squorum_types::limits::{BATCH_ENTRIES_MAX, MESSAGE_BYTES_MAX, WAIT_TIME_SECONDS};
 use squorum_types::service::{
     ChangeVisibilityEntry, Delivery, MessageError, ReceiveRequest, ReceivedMessage, ServiceError,
 };
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-use tokio::time::{Instant, sleep, timeout_at};
+use squorum_types::{Claimant, Interrupt, lease_handle};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::flow::Yield;
 use super::{Consumer, LEASE_MARGIN, Plan, Source};
@@ -26,6 +26,8 @@ use crate::{PAYLOAD_BYTES_MAX, Recorder};
 
 /// Maximum size of the messages that the jobs of one budget hold in memory.
 const MEMORY_BYTES_MAX: usize = 128 << 20;
+/// Time for which a receive waits for the memory for a whole batch.
+const BATCH_MEMORY_WAIT: Duration = Duration::from_millis(100);
 /// Maximum number of unconfirmed receives per node. Each one occupies a sequence number in the
 /// node's session with a shard, and clients need those numbers too.
 const UNCONFIRMED_MAX: usize = 1_024;
@@ -48,24 +50,45 @@ const FILL_PAUSE: Duration = Duration::from_millis(20);
 /// Limits the resources that a group of jobs can hold. Clones share the same limits.
 #[derive(Clone, Debug)]
 pub struct Budget {
-    memory: Arc<Semaphore>,
-    unconfirmed: Arc<Semaphore>,
+    memory: Pool,
+    unconfirmed: Pool,
+    /// The owner of the job that uses this clone.
+    pub(crate) claimant: Claimant,
 }
 
 impl Default for Budget {
     fn default() -> Budget {
         Budget {
-            memory: Arc::new(Semaphore::new(MEMORY_BYTES_MAX)),
-            unconfirmed: Arc::new(Semaphore::new(UNCONFIRMED_MAX)),
+            memory: Pool::new(MEMORY_BYTES_MAX),
+            unconfirmed: Pool::new(UNCONFIRMED_MAX),
+            claimant: Claimant::default(),
         }
     }
 }
 
 impl Budget {
+    /// Reserves memory for up to `count` messages of the largest size, and returns their number. It
+    /// is 1 if memory is short, because what others leave free may never suffice for a whole batch.
+    async fn reserve(&self, count: usize) -> (usize, Share) {
+        let bytes = MESSAGE_BYTES_MAX + METADATA_BYTES;
+        let reserve = |count| self.memory.acquire(self.claimant, count * bytes);
+        match timeout(BATCH_MEMORY_WAIT, reserve(count)).await {
+            Ok(memory) => (count, memory),
+            Err(_) => (1, reserve(1).await),
+        }
+    }
+
+    pub(crate) fn charged_to(&self, claimant: Claimant) -> Budget {
+        Budget {
+            claimant,
+            ..self.clone()
+        }
+    }
+
     /// Returns a budget that has its own memory, but shares the limit on unconfirmed receives.
     pub(crate) fn with_own_memory(&self) -> Budget {
         Budget {
-            unconfirmed: Arc::clone(&self.unconfirmed),
+            unconfirmed: self.unconfirmed.clone(),
             ..Budget::default()
         }
     }
@@ -96,9 +119,9 @@ pub struct Batch<S> {
     covered_retry: Option<Duration>,
     messages: Vec<Held>,
     bytes: usize,
-    unconfirmed: Vec<(Delivery, OwnedSemaphorePermit)>,
+    unconfirmed: Vec<(Delivery, Share)>,
     is_confirmed: bool,
-    memory: Vec<OwnedSemaphorePermit>,
+    memory: Vec<Share>,
 }
 
 impl<S: Source> Batch<S> {
@@ -164,10 +187,9 @@ impl<S: Source> Batch<S> {
         deadline: Option<Instant>,
         accepts: &impl Fn(&ReceivedMessage) -> bool,
     ) -> Result<usize, ServiceError> {
-        let messages_max = BATCH_ENTRIES_MAX.min(plan.batch_size - self.messages.len());
-        let reserved = messages_max * (MESSAGE_BYTES_MAX + METADATA_BYTES);
-        let memory = Arc::clone(&plan.budget.memory).acquire_many_owned(reserved as u32);
-        let mut memory = memory.await.expect("the semaphore is never closed");
+        let wanted = BATCH_ENTRIES_MAX.min(plan.batch_size - self.messages.len());
+        let budget = &plan.budget;
+        let (messages_max, mut memory) = budget.reserve(wanted).await;
         let wait = deadline.map_or(u64::MAX, |at| (at - Instant::now()).as_secs());
         let lease = plan.window + plan.timeout + LEASE_MARGIN;
         let lease = lease.max(self.covered_retry.unwrap_or_default());
@@ -176,14 +198,13 @@ impl<S: Source> Batch<S> {
             visibility_timeout_seconds: Some(seconds(lease)),
             wait_time_seconds: Some(wait.min(*WAIT_TIME_SECONDS.end() as u64) as u32),
             attempt_id: String::new(),
+            interrupt: Interrupt::default(),
         };
         let mut delivery = self.source.receive(request).await?;
         let (messages, received_at) = (std::mem::take(&mut delivery.messages), Instant::now());
         let count = messages.len();
         let (kept, rejected): (Vec<_>, Vec<_>) = messages.into_iter().partition(accepts);
-        let permit = Arc::clone(&plan.budget.unconfirmed)
-            .try_acquire_owned()
-            .ok();
+        let permit = budget.unconfirmed.try_acquire(budget.claimant, 1);
         let permit = permit.filter(|_| !kept.is_empty());
         let is_undoable = permit.is_some();
         match permit {
@@ -192,8 +213,8 @@ impl<S: Source> Batch<S> {
         }
         let size = |it: &ReceivedMessage| it.body.len() + it.attributes.len() + METADATA_BYTES;
         let bytes = kept.iter().map(size).sum::<usize>();
-        self.memory.extend(memory.split(bytes.min(reserved)));
-        drop(memory);
+        memory.shrink_to(bytes);
+        self.memory.push(memory);
         self.bytes += bytes;
         self.messages.extend(kept.into_iter().map(|message| Held {
             message,

@@ -9,8 +9,8 @@ use http::header::{AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
 use http::{HeaderValue, Request};
 use squorum_aws_client::NodeCredentials;
 use squorum_functions::{Format, FunctionSettings};
-use squorum_types::Region;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use squorum_shares::{Membership, Pool, Share};
+use squorum_types::{Claimant, Region};
 use tokio::time::{Instant, timeout_at};
 
 use super::response::interpret;
@@ -22,13 +22,17 @@ const AGENT: &str = concat!("Squorum/", env!("CARGO_PKG_VERSION"));
 const INVOKE_GRACE: Duration = Duration::from_secs(2);
 const CONNECT_TIMEOUT_MAX: Duration = Duration::from_secs(3);
 
-/// A configured function. Clones share its concurrency limit and its connections.
-#[derive(Clone)]
-pub(crate) struct RemoteFunction(Arc<Shared>);
+/// A configured function, as seen by one job. All jobs share its concurrency limit and connections.
+pub(crate) struct RemoteFunction {
+    shared: Arc<Shared>,
+    claimant: Claimant,
+    /// Makes the jobs of other owners leave a tenth of the slots free.
+    _membership: Option<Membership>,
+}
 
 struct Shared {
     settings: FunctionSettings,
-    slots: Arc<Semaphore>,
+    slots: Pool,
     transport: Arc<dyn Transport>,
     credentials: NodeCredentials,
 }
@@ -40,16 +44,29 @@ impl RemoteFunction {
         // function would look like one that hangs, and its messages would become dead letters.
         let connect_timeout = CONNECT_TIMEOUT_MAX.min(settings.timeout / 2);
         let client = || HttpClient::for_function(connect_timeout, settings.concurrency as usize);
-        RemoteFunction(Arc::new(Shared {
-            slots: Arc::new(Semaphore::new(settings.concurrency as usize)),
+        let shared = Shared {
+            slots: Pool::fillable(settings.concurrency as usize),
             transport: transport.unwrap_or_else(|| Arc::new(client())),
             credentials: NodeCredentials::default(),
             settings,
-        }))
+        };
+        RemoteFunction {
+            shared: Arc::new(shared),
+            claimant: Claimant::default(),
+            _membership: None,
+        }
+    }
+
+    pub(crate) fn charged_to(&self, claimant: Claimant) -> RemoteFunction {
+        RemoteFunction {
+            shared: Arc::clone(&self.shared),
+            claimant,
+            _membership: Some(self.shared.slots.join(claimant)),
+        }
     }
 
     pub(crate) fn settings(&self) -> &FunctionSettings {
-        &self.0.settings
+        &self.shared.settings
     }
 
     async fn request(&self, invocation: Invocation) -> Result<Request<Bytes>, String> {
@@ -74,7 +91,7 @@ impl RemoteFunction {
         request: Request<Bytes>,
         region: &Region,
     ) -> Result<Request<Bytes>, String> {
-        let found = self.0.credentials.get(region.as_str()).await;
+        let found = self.shared.credentials.get(region.as_str()).await;
         let found = found.map_err(|error| format!("cannot load AWS credentials: {error}"))?;
         let credentials = squorum_sigv4::Credentials {
             access_key_id: found.access_key_id().to_owned(),
@@ -97,14 +114,13 @@ impl RemoteFunction {
 }
 
 impl Function for RemoteFunction {
-    type Slot = OwnedSemaphorePermit;
+    type Slot = Share;
 
-    async fn reserve(&self) -> OwnedSemaphorePermit {
-        let slot = Arc::clone(&self.0.slots).acquire_owned().await;
-        slot.expect("the semaphore is never closed")
+    async fn reserve(&self) -> Share {
+        self.shared.slots.acquire(self.claimant, 1).await
     }
 
-    async fn invoke(&self, _: &mut OwnedSemaphorePermit, invocation: Invocation) -> Outcome {
+    async fn invoke(&self, _: &mut Share, invocation: Invocation) -> Outcome {
         let FunctionSettings {
             format, timeout, ..
         } = *self.settings();
@@ -121,11 +137,11 @@ impl Function for RemoteFunction {
             Format::Sqsd => BodyLimit::Ignore,
             Format::Invoke | Format::Http => BodyLimit::Bytes(PAYLOAD_BYTES_MAX),
         };
-        let response = self.0.transport.post(request, limit);
+        let response = self.shared.transport.post(request, limit);
         match timeout_at(Instant::now() + timeout + grace, response).await {
             Ok(Ok(response)) => {
                 if response.status() == http::StatusCode::FORBIDDEN {
-                    self.0.credentials.expire();
+                    self.shared.credentials.expire();
                 }
                 interpret(self.settings(), response)
             }

@@ -212,12 +212,12 @@ async fn an_oversized_fifo_batch_is_split_and_skips_the_groups_that_failed() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_batch_that_fills_slowly_leaves_only_1024_receives_unconfirmed() {
-    let receives = (0..1_030).map(|number| vec![message(&number.to_string(), 1)]);
+async fn a_batch_that_fills_slowly_leaves_only_nine_tenths_of_1024_receives_unconfirmed() {
+    let receives = (0..928).map(|number| vec![message(&number.to_string(), 1)]);
     let log = run("q", 5, receives.collect(), &[unavailable()]).await;
     let count = |entry: &str| log.iter().filter(|it| *it == entry).count();
-    assert_eq!((count("undo"), count("confirm")), (1_024, 6));
-    assert_eq!(count("hide 0s 1024 1025 1026 1027 1028 1029"), 1);
+    assert_eq!((count("undo"), count("confirm")), (922, 6));
+    assert_eq!(count("hide 0s 922 923 924 925 926 927"), 1);
 }
 
 #[tokio::test(start_paused = true)]

@@ -14,8 +14,8 @@ use squorum_proto::topic::Subscription;
 use squorum_records::RecordError;
 use squorum_records::TypedRecords;
 use squorum_topics::{SubscriptionArn, delivery_queue, records};
-use squorum_types::Caller;
 use squorum_types::service::{Authorized, QueueInfo};
+use squorum_types::{Caller, Claimant};
 use tokio::sync::watch;
 
 use super::RunnerOptions;
@@ -167,7 +167,8 @@ impl Launcher {
         };
         match &job.kind {
             JobKind::Mapping(mapping) => {
-                let (function, budget) = self.function(job)?;
+                let owner = Claimant::principal(&mapping.account, &mapping.principal);
+                let (function, budget) = self.function(job, owner)?;
                 let options = mapping_options(mapping, queue, &function)?;
                 if let Some(key) = unknown_filter_key(&mapping.filter_patterns) {
                     recorder.warn_of_mistake(&format!(
@@ -205,27 +206,29 @@ impl Launcher {
         }
     }
 
-    fn function(&self, job: &Job) -> Result<(RemoteFunction, Budget), IdleReason> {
+    fn function(&self, job: &Job, owner: Claimant) -> Result<(RemoteFunction, Budget), IdleReason> {
         let configured = job
             .function
             .as_ref()
             .and_then(|it| self.host.push_settings().function(it));
         let function = configured.and_then(|(name, _)| self.functions.get(name));
-        function.cloned().ok_or(IdleReason::NoFunction)
+        let (function, budget) = function.ok_or(IdleReason::NoFunction)?;
+        Ok((function.charged_to(owner), budget.charged_to(owner)))
     }
 
     fn endpoint(&self, job: &Job, arn: &SubscriptionArn) -> Result<(Endpoint, Budget), IdleReason> {
-        if job.function.is_some() {
-            let (function, budget) = self.function(job)?;
-            return Ok((Endpoint::Function(function), budget));
-        }
         let subscription = self
             .host
             .get::<Subscription>(&records::subscription(&arn.to_string()))?;
         let subscription = subscription.ok_or(IdleReason::NoSubscription)?.value;
+        let owner = Claimant::principal(&subscription.owner, &subscription.principal);
+        if job.function.is_some() {
+            let (function, budget) = self.function(job, owner)?;
+            return Ok((Endpoint::Function(function), budget));
+        }
         let url = records::endpoint_of(&*self.host, &subscription)?;
         let url = EndpointUrl::parse(&url).map_err(|_| IdleReason::Invalid)?;
-        let (delivery, budget) = self.http.clone();
+        let (delivery, budget) = (self.http.0.clone(), self.http.1.charged_to(owner));
         match self.host.push_settings().allows(&url) {
             true => Ok((Endpoint::Url(url, delivery), budget)),
             false => Err(IdleReason::NotAllowed),

@@ -9,12 +9,13 @@ use http::header::{AUTHORIZATION, CONNECTION};
 use http::{HeaderValue, Request, Response, StatusCode};
 use parking_lot::Mutex;
 use squorum_functions::EndpointUrl;
+use squorum_shares::Pool;
 use squorum_topics::notification::{self, ConfirmationKind};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use squorum_types::Claimant;
 use tokio::time::timeout;
 
 use super::challenge::Challenge;
-use super::{Attempt, Pending};
+use super::{Attempt, Pending, Slot};
 use crate::client::{BodyLimit, Transport, TransportError, post_to};
 
 pub(super) const TIMEOUT: Duration = Duration::from_secs(15);
@@ -25,10 +26,10 @@ pub(crate) const CONCURRENCY_MAX: u32 = 16;
 #[derive(Clone)]
 pub(crate) struct HttpDelivery {
     transport: Arc<dyn Transport>,
-    /// The slots for the first request of each subscription. Keeping these apart from the others
-    /// prevents a few busy endpoints that hang from taking every slot.
-    first_slots: Arc<Semaphore>,
-    other_slots: Arc<Semaphore>,
+    slots: Pool,
+    /// A subscription that already has a request in progress also needs one of these. This prevents
+    /// a few busy endpoints that hang from taking every slot of their owner.
+    additional_slots: Pool,
 }
 
 /// The authentication that one subscription's endpoint is known to require. This state is never
@@ -48,19 +49,17 @@ impl HttpDelivery {
     pub(crate) fn new(transport: Arc<dyn Transport>, requests_max: usize) -> HttpDelivery {
         HttpDelivery {
             transport,
-            first_slots: Arc::new(Semaphore::new(requests_max.div_ceil(2))),
-            other_slots: Arc::new(Semaphore::new(requests_max / 2)),
+            slots: Pool::new(requests_max),
+            additional_slots: Pool::new(requests_max / 2),
         }
     }
 
-    pub(super) async fn reserve(&self, is_first: bool) -> OwnedSemaphorePermit {
-        let slots = if is_first {
-            &self.first_slots
-        } else {
-            &self.other_slots
+    pub(super) async fn reserve(&self, claimant: Claimant, is_first: bool) -> Slot {
+        let additional = match is_first {
+            true => None,
+            false => Some(self.additional_slots.acquire(claimant, 1).await),
         };
-        let slot = Arc::clone(slots).acquire_owned().await;
-        slot.expect("the semaphore is never closed")
+        (self.slots.acquire(claimant, 1).await, additional)
     }
 
     pub(super) async fn deliver(

@@ -17,10 +17,10 @@ use squorum_functions::{CallResult, EndpointUrl, PushHost};
 use squorum_proto::push::QueuedNotification;
 use squorum_proto::topic::{Notification, Subscription, Topic};
 use squorum_records::TypedRecords;
+use squorum_shares::Share;
 use squorum_topics::{DeliveryPolicy, SubscriptionArn, notification, records};
 use squorum_types::MessageId;
 use squorum_types::service::ReceivedMessage;
-use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, sleep_until};
 
 pub use self::dead_letter::DeadLetterPolicy;
@@ -33,6 +33,9 @@ use crate::{Batch, Budget, Consumer, Function, Invocation, Outcome, Plan, Record
 
 /// Time before we try again if the cluster could not complete a step of the delivery.
 const RETRY_DELAY: Duration = Duration::from_secs(20);
+
+/// The slot for one call, and a second one if the call is an additional HTTP request.
+type Slot = (Share, Option<Share>);
 
 #[derive(Debug)]
 pub(crate) enum Endpoint {
@@ -190,12 +193,7 @@ impl SubscriptionConsumer {
         ))
     }
 
-    async fn attempt(
-        &self,
-        pending: &Pending,
-        mut slot: OwnedSemaphorePermit,
-        turn: Turn,
-    ) -> Attempt {
+    async fn attempt(&self, pending: &Pending, mut slot: Slot, turn: Turn) -> Attempt {
         let (recorder, started_at) = (&self.plan.recorder, Instant::now());
         let function = match &self.endpoint {
             Endpoint::Function(function) => function,
@@ -213,7 +211,7 @@ impl SubscriptionConsumer {
             }
         };
         let event = notification::lambda_event(&pending.notification, pending.id, self.arn.id);
-        let outcome = function.invoke(&mut slot, Invocation::event(event)).await;
+        let outcome = function.invoke(&mut slot.0, Invocation::event(event)).await;
         recorder.call(outcome.call_result(), started_at);
         let status = match outcome {
             Outcome::Unavailable { status, .. } => status,
@@ -292,32 +290,29 @@ impl SubscriptionConsumer {
 }
 
 impl Consumer for SubscriptionConsumer {
-    type Slot = OwnedSemaphorePermit;
+    type Slot = Slot;
 
     fn plan(&self) -> &Plan {
         &self.plan
     }
 
-    async fn reserve(&self, is_first: bool) -> OwnedSemaphorePermit {
+    async fn reserve(&self, is_first: bool) -> Slot {
         let next_start = self.last_start.lock().map(|at| at + *self.interval.lock());
         let next_start = next_start.max(self.refusals.lock().paused_until());
         if let Some(at) = next_start.filter(|at| *at > Instant::now()) {
             sleep_until(at).await;
         }
         let slot = match &self.endpoint {
-            Endpoint::Url(_, delivery) => delivery.reserve(is_first).await,
-            Endpoint::Function(function) => function.reserve().await,
+            Endpoint::Url(_, delivery) => {
+                delivery.reserve(self.plan.budget.claimant, is_first).await
+            }
+            Endpoint::Function(function) => (function.reserve().await, None),
         };
         *self.last_start.lock() = Some(Instant::now());
         slot
     }
 
-    async fn consume<S: Source>(
-        &self,
-        slot: OwnedSemaphorePermit,
-        mut batch: Batch<S>,
-        turn: Turn,
-    ) {
+    async fn consume<S: Source>(&self, slot: Slot, mut batch: Batch<S>, turn: Turn) {
         let (messages, recorder) = (batch.take(), &self.plan.recorder);
         let held = &messages[0];
         let pending = match self.prepare(&held.message).await {

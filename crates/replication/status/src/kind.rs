@@ -308,6 +308,16 @@ finding_kinds! {
             deleting messages.",
         page: ("Disks", "operate/disks.md"),
     }
+    QuotaNearlyFull {
+        code: "quota-nearly-full",
+        severities: [Info],
+        meaning: "An account, user, role or client address uses at least 90% of a quota. The \
+            cluster stays healthy, because other callers are not affected. Request rates and \
+            connections are those of the node that reports the status. Only the five fullest \
+            quotas are listed.",
+        action: "Reduce the usage, or raise the limit with `--quota-overrides`.",
+        page: ("Quotas and connection limits", "reference/limits.md"),
+    }
     NodeInStandby {
         code: "node-in-standby",
         severities: [Critical],

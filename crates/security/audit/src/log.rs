@@ -6,6 +6,8 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
+use squorum_types::Claimant;
+
 use crate::queue::Queue;
 use crate::writer::{Writer, open};
 use crate::{Event, record};
@@ -14,8 +16,8 @@ use crate::{Event, record};
 ///
 /// The handle is cheap to clone. The default value is a disabled log.
 ///
-/// If the file cannot be written, lines are buffered in memory. Once the buffer is full, new lines
-/// are dropped and counted. The writer thread exits when the last handle is dropped.
+/// If the file cannot be written, lines are buffered in memory. Once a caller's share of the buffer
+/// is full, its new lines are dropped and counted. The writer thread exits when the last handle is dropped.
 #[derive(Clone, Debug, Default)]
 pub struct AuditLog(Option<Arc<Inner>>);
 
@@ -66,9 +68,11 @@ impl AuditLog {
     }
 
     /// Queues an event for writing. This method never blocks on I/O and never fails.
-    pub fn write(&self, event: &Event<'_>) {
+    pub fn write(&self, claimant: Claimant, event: &Event<'_>) {
         if let Some(inner) = &self.0 {
-            inner.queue.push(&record::line(event, &inner.node));
+            inner
+                .queue
+                .push(claimant, &record::line(event, &inner.node));
         }
     }
 

@@ -1,6 +1,8 @@
 use std::time::{Duration, Instant};
 
 use parking_lot::{Condvar, Mutex};
+use squorum_shares::{Pool, Share};
+use squorum_types::Claimant;
 
 use crate::write_buffer::WriteBuffer;
 
@@ -9,8 +11,9 @@ use crate::write_buffer::WriteBuffer;
 const WAITING_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// A bounded queue that passes lines from request handlers to the writer thread.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Queue {
+    space: Pool,
     state: Mutex<State>,
     /// Signaled when the writer thread has new work.
     changed: Condvar,
@@ -21,7 +24,8 @@ pub(crate) struct Queue {
 #[derive(Debug, Default)]
 struct State {
     waiting: Vec<u8>,
-    waiting_lines: u64,
+    /// The space that each waiting line occupies.
+    shares: Vec<Share>,
     /// Number of lines in the batch that the writer thread is currently writing.
     batch_lines: u64,
     written_lines: u64,
@@ -38,19 +42,31 @@ pub(crate) enum Next {
     Exit,
 }
 
+impl Default for Queue {
+    fn default() -> Queue {
+        Queue {
+            space: Pool::new(WAITING_BYTES_MAX),
+            state: Mutex::default(),
+            changed: Condvar::new(),
+            written: Condvar::new(),
+        }
+    }
+}
+
 impl Queue {
-    /// Appends a line, or drops it if the queue is full. Never waits for the writer thread.
-    pub(crate) fn push(&self, line: &[u8]) {
+    /// Appends a line, or drops it if the claimant's share of the queue is full. Never waits for the
+    /// writer thread.
+    pub(crate) fn push(&self, claimant: Claimant, line: &[u8]) {
         let mut state = self.state.lock();
-        if state.waiting.len() + line.len() > WAITING_BYTES_MAX {
+        let Some(share) = self.space.try_acquire(claimant, line.len()) else {
             state.lost_lines += 1;
             return;
-        }
+        };
         if state.waiting.is_empty() {
             self.changed.notify_one();
         }
         state.waiting.extend_from_slice(line);
-        state.waiting_lines += 1;
+        state.shares.push(share);
     }
 
     pub(crate) fn reopen(&self) {
@@ -76,7 +92,7 @@ impl Queue {
     pub(crate) fn flush(&self, timeout: Duration) -> u64 {
         let deadline = Instant::now() + timeout;
         let mut state = self.state.lock();
-        let awaited_lines = state.written_lines + state.batch_lines + state.waiting_lines;
+        let awaited_lines = state.written_lines + state.batch_lines + state.shares.len() as u64;
         while state.written_lines < awaited_lines {
             if self.written.wait_until(&mut state, deadline).timed_out() {
                 break;
@@ -110,7 +126,8 @@ impl Queue {
                 self.changed.wait_until(&mut state, retry_at);
             } else if !state.waiting.is_empty() {
                 write_buffer.take(&mut state.waiting);
-                state.batch_lines = std::mem::take(&mut state.waiting_lines);
+                state.batch_lines = state.shares.len() as u64;
+                state.shares.clear();
                 return Next::Write;
             } else if state.is_closed {
                 return Next::Exit;

@@ -12,6 +12,11 @@ use thiserror::Error;
 /// The name of the special section that provides default settings for all other sections. This is
 /// not the same as the profile named `default`.
 const INHERITED: &str = "DEFAULT";
+/// The memory that the sections may take after inheritance, which is enough for thousands of profiles.
+const PARSED_BYTES_MAX: usize = 8 << 20;
+/// The approximate memory for a section and for a setting, in addition to their text.
+const SECTION_BYTES: usize = 640;
+const SETTING_BYTES: usize = 100;
 
 /// A section of an INI file.
 #[derive(Clone)]
@@ -32,6 +37,8 @@ pub enum IniError {
     NoSection(usize),
     #[error("line {0} contains NUL bytes; was UTF-16 text appended to the file?")]
     MixedEncodings(usize),
+    #[error("the file is too large: it has too many sections and settings")]
+    TooLarge,
 }
 
 /// Parses an INI file and returns its sections in order. Unlike the AWS CLI, this function accepts
@@ -41,6 +48,7 @@ pub fn parse_ini(text: &str) -> Result<Vec<Section>, IniError> {
     // Track the most recent key and its indentation, because any lines that are indented further
     // are a continuation of its value.
     let mut open: Option<(String, usize)> = None;
+    let mut bytes = 0;
     for (number, line) in (1..).zip(text.lines()) {
         let indentation = line.chars().take_while(|c| c.is_whitespace()).count();
         let line = line.trim();
@@ -61,27 +69,36 @@ pub fn parse_ini(text: &str) -> Result<Vec<Section>, IniError> {
                 settings: BTreeMap::new(),
             });
             open = None;
+            bytes += SECTION_BYTES;
         } else {
             let section = sections.last_mut().ok_or(IniError::NoSection(number))?;
             let (key, value) = line.split_once(['=', ':']).ok_or(IniError::Line(number))?;
             let key = key.trim().to_lowercase();
             section.settings.insert(key.clone(), value.trim().into());
             open = Some((key, indentation));
+            bytes += SETTING_BYTES;
+        }
+        if bytes > PARSED_BYTES_MAX {
+            return Err(IniError::TooLarge);
         }
     }
-    Ok(inherit(sections))
+    inherit(sections, bytes)
 }
 
-fn inherit(sections: Vec<Section>) -> Vec<Section> {
+fn inherit(sections: Vec<Section>, mut bytes: usize) -> Result<Vec<Section>, IniError> {
     let (inherited, mut sections): (Vec<_>, Vec<_>) =
         sections.into_iter().partition(|it| it.name == INHERITED);
     for (key, value) in inherited.iter().flat_map(|section| &section.settings) {
+        bytes += sections.len() * (SETTING_BYTES + key.len() + value.len());
+        if bytes > PARSED_BYTES_MAX {
+            return Err(IniError::TooLarge);
+        }
         for section in &mut sections {
             let setting = section.settings.entry(key.clone());
             setting.or_insert_with(|| value.clone());
         }
     }
-    sections
+    Ok(sections)
 }
 
 impl Section {

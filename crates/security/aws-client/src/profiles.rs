@@ -1,7 +1,7 @@
 //! Reads the shared AWS credentials and config files and converts them to the syntax that
 //! `aws-config` accepts.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
@@ -122,7 +122,7 @@ fn merge(credentials: Vec<Section>, config: Vec<Section>) -> BTreeMap<String, Se
     let has_key = |section: &Section| section.get("aws_access_key_id").is_some();
     let name_of = |it: &Section| it.profile_name().unwrap_or(&it.name).to_owned();
     let with_keys = credentials.iter().filter(|it| has_key(it));
-    let with_keys: Vec<String> = with_keys.map(name_of).collect();
+    let with_keys: BTreeSet<String> = with_keys.map(name_of).collect();
     let mut profiles: BTreeMap<String, Section> = BTreeMap::new();
     let config = config.into_iter().filter(is_profile);
     for mut section in credentials.into_iter().chain(config) {

@@ -14,6 +14,7 @@ use crate::aead::{NONCE_BYTES, cipher, decrypt, encrypt};
 use crate::{DecryptError, Key};
 
 const ID_CHARACTERS_MAX: usize = 64;
+const KEYS_MAX: usize = 4_096;
 /// A key's fingerprint is computed from the HMAC of this string. The fingerprint lets us detect
 /// that two nodes have different keys with the same ID. This string is part of the persistent
 /// format.
@@ -46,6 +47,8 @@ pub enum MasterKeyError {
     Line { path: String, line: usize },
     #[error("{path} contains more than one key with the ID {id}")]
     DuplicateId { path: String, id: String },
+    #[error("the master key file {path} is too large: it may have at most {KEYS_MAX} keys")]
+    TooMany { path: String },
     #[error("{path} already has a key with the ID {id}; choose another --id")]
     IdInUse { path: String, id: String },
     #[error("{} lacks the master key {name}, which stored data still needs", path.display())]
@@ -86,6 +89,9 @@ impl MasterKeys {
             if keys.iter().any(|known| known.id == id) {
                 let id = id.to_owned();
                 return Err(MasterKeyError::DuplicateId { path, id });
+            }
+            if keys.len() == KEYS_MAX {
+                return Err(MasterKeyError::TooMany { path });
             }
             keys.push(MasterKey::new(id, &key));
         }

@@ -4,6 +4,7 @@ use jsonwebtoken::jwk::{CommonParameters, Jwk, KeyOperations, PublicKeyUse};
 use jsonwebtoken::{AlgorithmFamily, DecodingKey, Validation, decode};
 use serde::Deserialize;
 use serde_json::Value;
+use squorum_types::parse_cost;
 
 use crate::error::excerpt;
 use crate::token::{Claims, Token};
@@ -33,6 +34,8 @@ struct Document {
 impl KeySet {
     /// Parses a JWKS. Keys that cannot verify an asymmetric signature are skipped.
     pub(crate) fn parse(issuer: &str, json: &[u8]) -> Result<KeySet, IssuerError> {
+        let cost = parse_cost::check(json, parse_cost::SETTINGS_BYTES_MAX);
+        cost.map_err(|error| IssuerError::Keys(error.to_string()))?;
         let invalid = |_| IssuerError::Keys("expected an object with the list \"keys\"".to_owned());
         let Document { keys } = serde_json::from_slice(json).map_err(invalid)?;
         if keys.len() > KEYS_MAX {

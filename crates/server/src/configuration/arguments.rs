@@ -469,11 +469,32 @@ pub(crate) struct ServeArguments {
     #[arg(help_heading = LIMITS)]
     pub(super) max_stored_mib_per_account: Option<u32>,
 
+    /// Maximum size of an account's resources, policies and tags, in MiB [default: the account's
+    /// max-stored-mib-per-account]
+    #[arg(long, env = "SQUORUM_MAX_METADATA_MIB_PER_ACCOUNT", value_name = "MIB")]
+    #[arg(value_parser = clap::value_parser!(u32).range(COUNT))]
+    #[arg(help_heading = LIMITS)]
+    pub(super) max_metadata_mib_per_account: Option<u32>,
+
     /// Maximum request rate per access key on this node [default: unlimited]
     #[arg(long, env = "SQUORUM_MAX_REQUESTS_PER_SECOND", value_name = "NUMBER")]
     #[arg(value_parser = clap::value_parser!(u32).range(COUNT))]
     #[arg(help_heading = LIMITS)]
     pub(super) max_requests_per_second: Option<u32>,
+
+    /// Different quotas for single accounts, users or roles
+    ///
+    /// For example, 111111111111:max-queues-per-account=5000. The value is a number or `unlimited`.
+    /// For max-requests-per-second, the subject can also be ACCOUNT:user/NAME or ACCOUNT:role/NAME.
+    #[arg(
+        long,
+        env = "SQUORUM_QUOTA_OVERRIDES",
+        value_name = "SUBJECT:SETTING=VALUE,…",
+        value_delimiter = ','
+    )]
+    #[arg(help_heading = LIMITS)]
+    #[serde(default, deserialize_with = "list")]
+    pub(super) quota_overrides: Vec<String>,
 
     /// Maximum number of connections that each client address can open to this node's SQS port
     /// [default: unlimited]
@@ -569,6 +590,7 @@ impl ServeArguments {
             &mut self.trusted_proxies,
             &mut self.allowed_hosts,
             &mut self.allowed_regions,
+            &mut self.quota_overrides,
             &mut self.seeds,
             &mut self.function,
             &mut self.push_allow,
@@ -650,6 +672,9 @@ impl ServeArguments {
             max_stored_mib_per_account: self
                 .max_stored_mib_per_account
                 .or(file.max_stored_mib_per_account),
+            max_metadata_mib_per_account: (self.max_metadata_mib_per_account)
+                .or(file.max_metadata_mib_per_account),
+            quota_overrides: either(self.quota_overrides, file.quota_overrides),
             max_requests_per_second: self
                 .max_requests_per_second
                 .or(file.max_requests_per_second),

@@ -1,12 +1,13 @@
 //! Settings for account quotas and client limits.
 
-use std::num::NonZeroU32;
 use std::ops::RangeInclusive;
 
 use anyhow::Context;
 use squorum_node::QuotaOptions;
 use squorum_types::Region;
+use squorum_types::service::{Quota, QuotaKind};
 
+use super::quota_override::QuotaOverride;
 use super::{Configuration, MIB, ServeArguments};
 
 /// Valid range of a quota or limit. Zero is excluded because it could mean either "none" or
@@ -18,7 +19,9 @@ const CONNECTION_MEMORY_MIB_DEFAULT: u32 = 512;
 #[derive(Clone, Debug)]
 pub(crate) struct ClientLimits {
     pub(crate) quotas: QuotaOptions,
-    pub(crate) requests_per_second_max: Option<NonZeroU32>,
+    pub(crate) request_rate: Quota,
+    /// The items of `quota-overrides`, as they were given.
+    overrides: Vec<String>,
     connections_per_address_max: Option<usize>,
     connection_memory_bytes: usize,
 }
@@ -33,13 +36,22 @@ impl ServeArguments {
             value => Ok(value),
         };
         let count = |key, value| checked(key, value, COUNT);
-        let queues = count("max-queues-per-account", self.max_queues_per_account)?;
-        let topics = count("max-topics-per-account", self.max_topics_per_account)?;
-        let stored = count(
-            "max-stored-mib-per-account",
-            self.max_stored_mib_per_account,
-        )?;
-        let rate = count("max-requests-per-second", self.max_requests_per_second)?;
+        let overrides = self.parse_overrides()?;
+        let quota = |kind: QuotaKind, default, unit: u64| {
+            let scaled = |value: Option<u32>| value.map(|it| u64::from(it) * unit);
+            let overrides = overrides.iter().filter(|it| it.kind == kind);
+            anyhow::Ok(Quota {
+                default: scaled(count(kind.setting(), default)?),
+                overrides: (overrides.map(|it| (it.subject.clone(), scaled(it.value)))).collect(),
+            })
+        };
+        let stored_bytes = quota(QuotaKind::StoredBytes, self.max_stored_mib_per_account, MIB)?;
+        let metadata_mib = self.max_metadata_mib_per_account;
+        let mut metadata_bytes = quota(QuotaKind::MetadataBytes, metadata_mib, MIB)?;
+        if metadata_mib.is_none() {
+            let own = std::mem::replace(&mut metadata_bytes, stored_bytes.clone());
+            metadata_bytes.overrides.extend(own.overrides);
+        }
         let connections = count(
             "max-connections-per-address",
             self.max_connections_per_address,
@@ -58,36 +70,53 @@ impl ServeArguments {
         Ok(ClientLimits {
             quotas: QuotaOptions {
                 allowed_regions: regions.collect::<anyhow::Result<_>>()?,
-                queues_max: queues.map(|count| count as usize),
-                topics_max: topics.map(|count| count as usize),
-                stored_bytes_max: stored.map(|mib| u64::from(mib) * MIB),
+                queues: quota(QuotaKind::Queues, self.max_queues_per_account, 1)?,
+                topics: quota(QuotaKind::Topics, self.max_topics_per_account, 1)?,
+                stored_bytes,
+                metadata_bytes,
             },
-            requests_per_second_max: rate.and_then(NonZeroU32::new),
+            request_rate: quota(QuotaKind::RequestRate, self.max_requests_per_second, 1)?,
+            overrides: self.quota_overrides.clone(),
             connections_per_address_max: connections.map(|count| count as usize),
             connection_memory_bytes: memory as usize,
         })
+    }
+
+    fn parse_overrides(&self) -> anyhow::Result<Vec<QuotaOverride>> {
+        let mut overrides = Vec::<QuotaOverride>::new();
+        for text in &self.quota_overrides {
+            let context = || format!("invalid value {text:?} for quota-overrides");
+            let new = QuotaOverride::parse(text).with_context(context)?;
+            anyhow::ensure!(
+                !(overrides.iter()).any(|it| (it.kind, &it.subject) == (new.kind, &new.subject)),
+                "quota-overrides sets {} more than once for {}",
+                new.kind.setting(),
+                new.subject
+            );
+            overrides.push(new);
+        }
+        Ok(overrides)
     }
 }
 
 impl ClientLimits {
     /// Returns each setting's key and value. A limit that is not set has an empty value.
-    pub(super) fn formatted(&self) -> [(&'static str, String); 7] {
+    pub(super) fn formatted(&self) -> [(&'static str, String); 9] {
         fn text(value: Option<impl ToString>) -> String {
             value.map_or_else(String::new, |value| value.to_string())
         }
         let quotas = &self.quotas;
         let regions = Vec::from_iter(quotas.allowed_regions.iter().map(Region::as_str));
-        let stored_mib = quotas.stored_bytes_max.map(|bytes| bytes / MIB);
+        let mib = |quota: &Quota| text(quota.default.map(|bytes| bytes / MIB));
         let memory_mib = self.connection_memory_bytes as u64 / MIB;
         [
             ("allowed-regions", regions.join(",")),
-            ("max-queues-per-account", text(quotas.queues_max)),
-            ("max-topics-per-account", text(quotas.topics_max)),
-            ("max-stored-mib-per-account", text(stored_mib)),
-            (
-                "max-requests-per-second",
-                text(self.requests_per_second_max),
-            ),
+            ("max-queues-per-account", text(quotas.queues.default)),
+            ("max-topics-per-account", text(quotas.topics.default)),
+            ("max-stored-mib-per-account", mib(&quotas.stored_bytes)),
+            ("max-metadata-mib-per-account", mib(&quotas.metadata_bytes)),
+            ("max-requests-per-second", text(self.request_rate.default)),
+            ("quota-overrides", self.overrides.join(",")),
             (
                 "max-connections-per-address",
                 text(self.connections_per_address_max),

@@ -14,6 +14,7 @@ mod memory;
 mod oidc;
 mod origin;
 mod push;
+mod quota_override;
 mod small_disk;
 #[cfg(test)]
 mod tests;
@@ -101,7 +102,7 @@ impl Configuration {
             issuers: self.oidc.open()?,
             allows_unsigned_unsubscribe: self.allow_unsigned_unsubscribe,
             auto_creates_queues: self.auto_create_queues,
-            requests_per_second_max: self.limits.requests_per_second_max,
+            request_rate: self.limits.request_rate.clone(),
         })
     }
 

@@ -9,6 +9,8 @@ use std::time::{Duration, Instant};
 
 use parking_lot::{Condvar, Mutex};
 use squorum_admin::LostLines;
+use squorum_shares::{Pool, Share};
+use squorum_types::Claimant;
 
 /// Maximum number of bytes in the queue. Lines that do not fit are dropped.
 const QUEUED_BYTES_MAX: usize = 1 << 20;
@@ -21,6 +23,7 @@ const FULL_PIPE_DELAY: Duration = Duration::from_millis(10);
 const LOSS_REPORT_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) struct Lines {
+    space: Pool,
     shared: Arc<Shared>,
 }
 
@@ -35,6 +38,8 @@ struct Shared {
 #[derive(Default)]
 struct Queue {
     pending: Vec<u8>,
+    /// The space that the pending lines occupy.
+    shares: Vec<Share>,
     /// Whether the writer thread has dequeued lines that it has not finished writing.
     is_writing: bool,
 }
@@ -52,17 +57,18 @@ impl Lines {
         thread::Builder::new()
             .name("output".to_owned())
             .spawn(move || writer.run())?;
-        Ok(Lines { shared })
+        let space = Pool::new(QUEUED_BYTES_MAX);
+        Ok(Lines { space, shared })
     }
 
-    /// Queues one or more complete lines, or drops them if the queue is full. Never blocks.
-    pub(super) fn push(&self, lines: &[u8]) {
+    /// Queues one or more complete lines, or drops them if their source has filled its share of the
+    /// queue. Never blocks.
+    pub(super) fn push(&self, source: Claimant, lines: &[u8]) {
+        let Some(share) = self.space.try_acquire(source, lines.len()) else {
+            return self.shared.count_lost(lines);
+        };
         let mut queue = self.shared.queue.lock();
-        if queue.pending.len() + lines.len() > QUEUED_BYTES_MAX {
-            drop(queue);
-            self.shared.count_lost(lines);
-            return;
-        }
+        queue.shares.push(share);
         queue.pending.extend_from_slice(lines);
         self.shared.changed.notify_all();
     }
@@ -140,6 +146,7 @@ impl<W: Write> Writer<W> {
             self.shared.changed.wait(&mut queue);
         }
         std::mem::swap(&mut queue.pending, taken);
+        queue.shares.clear();
         queue.is_writing = true;
     }
 

@@ -22,9 +22,10 @@ use std::time::Duration;
 
 use squorum_admin::LostLines;
 use squorum_client::output::{complain, say};
-use squorum_types::printable;
-use tracing::Level;
+use squorum_types::{Claimant, printable};
+use tracing::{Level, Metadata};
 use tracing_subscriber::EnvFilter;
+use tracing_subscriber::fmt::MakeWriter;
 
 use self::fields::EscapedFields;
 use self::json::JsonFormat;
@@ -71,7 +72,7 @@ pub(crate) fn start(format: LogFormat) -> io::Result<()> {
     let logger = tracing_subscriber::fmt()
         .fmt_fields(EscapedFields)
         .with_env_filter(filter.unwrap_or_else(|_| EnvFilter::new(directives::DEFAULT)))
-        .with_writer(|| Log)
+        .with_writer(Log::default())
         .with_ansi(format == LogFormat::Text && io::stderr().is_terminal())
         // Don't let `tracing` report its own errors. It would print them with `eprintln!`, which
         // can block or panic.
@@ -86,9 +87,10 @@ pub(crate) fn start(format: LogFormat) -> io::Result<()> {
 /// Writes `text` to standard output.
 pub(crate) fn print(text: &str) {
     match STREAMS.get() {
-        Some(streams) => streams
-            .output
-            .push(streams.render(Level::INFO, text).as_bytes()),
+        Some(streams) => streams.output.push(
+            Claimant::default(),
+            streams.render(Level::INFO, text).as_bytes(),
+        ),
         None => _ = say(text.trim_end()),
     }
 }
@@ -129,12 +131,28 @@ pub(crate) fn lost() -> LostLines {
 }
 
 /// The destination of log events. Each call to `write` receives one complete event.
-struct Log;
+///
+/// Each statement in the code has its own share of the queue, so that a warning that clients cause in
+/// large numbers cannot displace the others.
+#[derive(Clone, Copy, Default)]
+struct Log(Claimant);
+
+impl MakeWriter<'_> for Log {
+    type Writer = Log;
+
+    fn make_writer(&self) -> Log {
+        *self
+    }
+
+    fn make_writer_for(&self, metadata: &Metadata<'_>) -> Log {
+        Log(Claimant::unidentified(metadata.callsite()))
+    }
+}
 
 impl Write for Log {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         if let Some(streams) = STREAMS.get() {
-            streams.errors.push(line);
+            streams.errors.push(self.0, line);
         }
         Ok(line.len())
     }

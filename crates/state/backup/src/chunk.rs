@@ -16,7 +16,7 @@ use squorum_store::{Cursor, StoreError, View};
 use squorum_types::GroupId;
 use twox_hash::XxHash3_64;
 
-use crate::{Digest, FormatError};
+use crate::{Digest, FormatError, fields};
 
 /// Upper bound on the size of a chunk. It leaves room for a last row of the largest possible size.
 pub const BYTES_MAX: usize = 4 << 20;
@@ -25,6 +25,10 @@ const BYTES_FULL: usize = 2 << 20;
 const BYTES_MIN: usize = 256 << 10;
 /// The average number of bytes after `BYTES_MIN` until a key ends the chunk.
 const BYTES_SPREAD: u64 = 768 << 10;
+/// Lower bound on the encoded size of a row, in any table that can have more than `SHORT_ROWS_MAX`
+/// rows. The key of such a row contains a 64-bit ID.
+const ROW_BYTES_MIN: usize = 12;
+const SHORT_ROWS_MAX: usize = 1_024;
 /// Length of the group ID at the start of a stored key. Chunks omit it.
 const GROUP_BYTES: usize = 4;
 
@@ -135,6 +139,11 @@ pub fn check(reference: &ChunkReference, contents: &[u8]) -> Result<(), FormatEr
 /// Decodes the rows of a chunk.
 pub fn decode(contents: Bytes) -> Result<Vec<Row>, FormatError> {
     let invalid = |reason| FormatError::Invalid(format!("a chunk cannot be decoded: {reason}"));
+    let rows_max = SHORT_ROWS_MAX + contents.len().min(BYTES_FULL) / ROW_BYTES_MIN;
+    if contents.len() > BYTES_MAX || fields::count(&contents, None, rows_max) > rows_max {
+        let limits = format!("{BYTES_MAX} bytes and {rows_max} rows");
+        return Err(invalid(format!("it exceeds the limits of {limits}")));
+    }
     let rows = Chunk::decode(contents).map_err(|error| invalid(error.to_string()))?;
     match rows.rows.iter().any(|row| row.key.is_empty()) {
         true => Err(invalid("a row has no key".to_owned())),

@@ -7,6 +7,7 @@
 pub mod chunk;
 mod digest;
 mod error;
+mod fields;
 pub mod manifest;
 mod outline;
 pub mod repair;

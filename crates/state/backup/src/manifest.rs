@@ -12,11 +12,18 @@ use prost::Message;
 use squorum_proto::backup::{ChunkReference, Manifest};
 use squorum_types::{FEATURE_LEVEL, GroupId};
 
-use crate::{Digest, FormatError, chunk};
+use crate::{Digest, FormatError, chunk, fields};
 
 const MAGIC: &[u8; 8] = b"SQBACKUP";
 /// The version of the format of manifests and chunks.
 const FORMAT: u32 = 1;
+/// Maximum size of a manifest, which is enough for a backup of several terabytes.
+pub const BYTES_MAX: usize = 256 << 20;
+/// Lower bound on the encoded size of a chunk reference, a queue or a damaged message.
+const ENTRY_BYTES_MIN: usize = 16;
+/// Maximum number of shorter fields, which describe the groups and the keys.
+const SHORT_FIELDS_MAX: usize = 32 * 1024;
+const GROUPS_TAG: u32 = 6;
 
 pub fn encode(manifest: &Manifest) -> Bytes {
     let mut file = [&MAGIC[..], &FORMAT.to_be_bytes(), &manifest.encode_to_vec()].concat();
@@ -39,6 +46,11 @@ pub fn decode(file: &[u8]) -> Result<Manifest, FormatError> {
     let format = u32::from_be_bytes(*format);
     if format != FORMAT {
         return Err(FormatError::NewerFormat(format));
+    }
+    let fields_max = SHORT_FIELDS_MAX + body.len() / ENTRY_BYTES_MIN;
+    if fields::count(body, Some(GROUPS_TAG), fields_max) > fields_max {
+        let reason = "it has too many entries for its size";
+        return Err(FormatError::Invalid(reason.to_owned()));
     }
     let manifest = Manifest::decode(body).map_err(|it| FormatError::Invalid(it.to_string()))?;
     let is_valid =

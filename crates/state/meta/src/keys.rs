@@ -142,6 +142,14 @@ pub(crate) fn queue(queue: QueueId) -> Vec<u8> {
     key(QUEUES, &[&queue.0.to_be_bytes()])
 }
 
+/// Extracts the queue ID from the key of a queue's row or of its tags.
+pub(crate) fn parse_queue(row: &[u8]) -> Option<QueueId> {
+    let queue = [QUEUES, TAGS]
+        .contains(&table_of(row)?)
+        .then(|| &row[5..])?;
+    Some(QueueId(u64::from_be_bytes(queue.try_into().ok()?)))
+}
+
 /// Returns the key range of all queues with an ID greater than `after`.
 pub(crate) fn queues_after(after: Option<QueueId>) -> Range<Vec<u8>> {
     let start = match after {

@@ -122,44 +122,20 @@ pub fn queue_regions<V: View>(
     Ok(found)
 }
 
-/// Counts an account's queues, stopping at `count_max`. If `region` is `None`, all regions are
-/// included. Internal queues are not counted.
-pub fn count_queues<V: View>(
+/// Returns `true` if an account has a queue in a region. Internal queues are ignored.
+pub fn has_queues<V: View>(
     view: &V,
     account: &AccountId,
-    region: Option<&Region>,
-    count_max: usize,
-) -> Result<usize, StoreError> {
-    let range = match region {
-        Some(region) => keys::names(account, region, "", None),
-        None => keys::names_above_region(account, None),
-    };
-    count(view, &range, count_max, |key| !keys::is_internal_name(key))
-}
-
-/// Counts the records in a key range, stopping at `count_max`.
-pub fn count_records<V: View>(
-    view: &V,
-    range: Range<&[u8]>,
-    count_max: usize,
-) -> Result<usize, StoreError> {
-    let range = keys::record(range.start)..keys::record(range.end);
-    count(view, &range, count_max, |_| true)
-}
-
-fn count<V: View>(
-    view: &V,
-    range: &Range<Vec<u8>>,
-    count_max: usize,
-    is_counted: impl Fn(&[u8]) -> bool,
-) -> Result<usize, StoreError> {
-    let (mut cursor, mut count) = (view.scan(&range.start..&range.end)?, 0);
-    while count < count_max
-        && let Some((key, _)) = cursor.next()?
-    {
-        count += usize::from(is_counted(key));
+    region: &Region,
+) -> Result<bool, StoreError> {
+    let range = keys::names(account, region, "", None);
+    let mut cursor = view.scan(&range.start..&range.end)?;
+    while let Some((key, _)) = cursor.next()? {
+        if !keys::is_internal_name(key) {
+            return Ok(true);
+        }
     }
-    Ok(count)
+    Ok(false)
 }
 
 /// Looks up a queue by ID. A deleted queue is still returned until every shard has dropped it.
@@ -265,6 +241,23 @@ pub fn tags<V: View>(view: &V, queue: QueueId) -> Result<Option<QueueTags>, Stor
     match live_queue(view, queue)? {
         Some(_) => rows::get_tags(view, queue).map(Some),
         None => Ok(None),
+    }
+}
+
+/// Something that clients define, and that may consist of several rows.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Definition {
+    Queue(QueueId),
+    /// The record with this key.
+    Record(Bytes),
+}
+
+impl Definition {
+    /// Returns the definition that the row with this key is a part of.
+    pub fn of_row(key: &[u8]) -> Option<Definition> {
+        let record = || keys::parse_record(key).map(Bytes::copy_from_slice);
+        let queue = keys::parse_queue(key).map(Definition::Queue);
+        queue.or_else(|| record().map(Definition::Record))
     }
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use prost::Message;
+use squorum_types::service::QuotaError;
 use squorum_types::{Entropy, Timestamp};
 use thiserror::Error;
 use tokio::time::{Instant, sleep};
@@ -37,6 +38,8 @@ pub enum ChangeError {
          all nodes, then run `squorum upgrade finish`"
     )]
     FeatureNotEnabled,
+    #[error(transparent)]
+    Quota(#[from] QuotaError),
     #[error(transparent)]
     Store(#[from] RecordError),
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Deserializer};
 use squorum_load::parse_duration;
+use squorum_types::parse_cost;
 
 use crate::error::Error;
 
@@ -62,6 +63,7 @@ fn parse(bytes: &[u8]) -> Result<Vec<PlannedFault>, String> {
     if bytes.len() as u64 > FILE_BYTES_MAX {
         return Err("the file is larger than 1 MiB".to_owned());
     }
+    parse_cost::check(bytes, parse_cost::SETTINGS_BYTES_MAX).map_err(|it| it.to_string())?;
     let text = str::from_utf8(bytes).map_err(|_| "the file must be saved as UTF-8")?;
     // A carriage return in a multiline string would become part of a shell word.
     let text = text.replace("\r\n", "\n");

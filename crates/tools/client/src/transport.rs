@@ -111,6 +111,19 @@ pub fn percent_encode(text: &str) -> String {
     utf8_percent_encode(text, RESERVED).to_string()
 }
 
+/// Repeats a call for about five seconds while the node's rate limit rejects it. This is safe for any
+/// call, because a throttled request has no effect.
+pub fn while_throttled<T>(call: impl Fn() -> T, is_throttled: impl Fn(&T) -> bool) -> T {
+    for pause_ms in [100, 200, 400, 800, 1_600, 1_600] {
+        let result = call();
+        if !is_throttled(&result) {
+            return result;
+        }
+        std::thread::sleep(Duration::from_millis(pause_ms));
+    }
+    call()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

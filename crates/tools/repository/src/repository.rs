@@ -11,7 +11,7 @@ use object_store::local::LocalFileSystem;
 use object_store::path::Path;
 use object_store::prefix::PrefixStore;
 use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt};
-use squorum_backup::{ChunkReference, Digest, Manifest, chunk, manifest};
+use squorum_backup::{ChunkReference, Digest, FormatError, Manifest, chunk, manifest};
 use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinHandle;
 
@@ -103,7 +103,9 @@ impl Repository {
 
     pub fn manifest(&self, id: &BackupId) -> Result<Manifest, RepositoryError> {
         let path = manifest_path(id);
-        let file = self.runtime.block_on(self.objects.get(&path))?;
+        let file = self
+            .runtime
+            .block_on(self.objects.get(&path, manifest::BYTES_MAX))?;
         let path = self.objects.name(&path);
         manifest::decode(&file).map_err(|error| RepositoryError::Damaged { path, error })
     }
@@ -155,11 +157,21 @@ impl Objects {
         objects.map_err(|error| RepositoryError::access("list", self.name(&prefix), &error))
     }
 
-    async fn get(&self, path: &Path) -> Result<Bytes, RepositoryError> {
-        let contents = async { self.store.get(path).await?.bytes().await };
-        contents.await.map_err(|error| match error {
+    async fn get(&self, path: &Path, bytes_max: usize) -> Result<Bytes, RepositoryError> {
+        let contents = async {
+            let object = self.store.get(path).await?;
+            match object.meta.size > bytes_max as u64 {
+                true => Ok(None),
+                false => object.bytes().await.map(Some),
+            }
+        };
+        let contents = contents.await.map_err(|error| match error {
             object_store::Error::NotFound { .. } => RepositoryError::Missing(self.name(path)),
             error => RepositoryError::access("read", self.name(path), &error),
+        })?;
+        contents.ok_or_else(|| RepositoryError::Damaged {
+            path: self.name(path),
+            error: FormatError::Invalid(format!("it is larger than {} MiB", bytes_max >> 20)),
         })
     }
 
@@ -180,7 +192,7 @@ impl Objects {
 
     async fn read_chunk(self, reference: ChunkReference) -> Result<Bytes, RepositoryError> {
         let path = chunk_path(Digest::of_reference(&reference));
-        let contents = self.get(&path).await?;
+        let contents = self.get(&path, chunk::BYTES_MAX).await?;
         let path = self.name(&path);
         chunk::check(&reference, &contents)
             .map_err(|error| RepositoryError::Damaged { path, error })?;

@@ -20,7 +20,9 @@ pub use peek::{
     MessageState, PeekFilter, PeekPage, PeekPlace, PeekPosition, PeekedMessage, UnreadableMessage,
 };
 pub use queue::{QueueCounters, QueueDescription, QueueInfo};
-pub use quota::{CreationPermit, NewResource, QuotaError, Quotas, ResourceKind};
+pub use quota::{
+    CreationPermit, NewResource, Quota, QuotaError, QuotaKind, QuotaUsage, Quotas, ResourceKind,
+};
 pub use request::{
     ChangeVisibilityEntry, CreateQueue, Effect, ListQueues, Page, QueueList, ReceiveRequest,
     SendEntry, SentMessage,

@@ -1,10 +1,75 @@
 //! The interface through which the front end enforces account quotas.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use super::ServiceError;
 use crate::{AccountId, Caller, QueueName, Region};
 use async_trait::async_trait;
+
+/// The value of one quota for everybody, and its exceptions. `None` means unlimited.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Quota {
+    pub default: Option<u64>,
+    /// The keys are account IDs, or have the form `ACCOUNT:user/NAME` or `ACCOUNT:role/NAME` with
+    /// the name in lower case.
+    pub overrides: BTreeMap<String, Option<u64>>,
+}
+
+impl Quota {
+    pub fn of(&self, account: &AccountId) -> Option<u64> {
+        *self
+            .overrides
+            .get(account.as_str())
+            .unwrap_or(&self.default)
+    }
+
+    /// Returns `true` if the quota limits anybody.
+    pub fn is_set(&self) -> bool {
+        self.default.is_some() || self.overrides.values().any(Option::is_some)
+    }
+}
+
+/// The quantity that a quota limits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum QuotaKind {
+    Queues,
+    Topics,
+    StoredBytes,
+    MetadataBytes,
+    RequestRate,
+    Connections,
+}
+
+impl QuotaKind {
+    /// Returns the name of the setting that defines the quota.
+    pub const fn setting(self) -> &'static str {
+        match self {
+            QuotaKind::Queues => "max-queues-per-account",
+            QuotaKind::Topics => "max-topics-per-account",
+            QuotaKind::StoredBytes => "max-stored-mib-per-account",
+            QuotaKind::MetadataBytes => "max-metadata-mib-per-account",
+            QuotaKind::RequestRate => "max-requests-per-second",
+            QuotaKind::Connections => "max-connections-per-address",
+        }
+    }
+}
+
+/// How much of one quota an account, a user, a role or a client address uses.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct QuotaUsage {
+    pub kind: QuotaKind,
+    pub subject: String,
+    pub used: u64,
+    pub limit: u64,
+}
+
+impl QuotaUsage {
+    /// Returns the usage as a percentage of the limit, rounded down.
+    pub fn percent(&self) -> u64 {
+        self.used.saturating_mul(100) / self.limit.max(1)
+    }
+}
 
 /// A queue or topic that is about to be created in the caller's own account and region.
 #[derive(Clone, Copy, Debug)]
@@ -45,13 +110,19 @@ pub enum QuotaError {
         limit: usize,
     },
     #[error("The account has reached the limit of {limit} {kind} set by --max-{kind}-per-account.")]
-    TooMany { kind: ResourceKind, limit: usize },
+    TooMany { kind: ResourceKind, limit: u64 },
     #[error(
         "The queues of account {account} would exceed the limit of {limit_mib} MiB set by \
          --max-stored-mib-per-account. Delete messages to free space, send fewer messages \
          at a time, or raise the limit."
     )]
     StoredBytes { account: AccountId, limit_mib: u64 },
+    #[error(
+        "The metadata of account {account} would exceed the limit of {limit_mib} MiB set by \
+         --max-metadata-mib-per-account, which defaults to --max-stored-mib-per-account. \
+         Delete unused resources, policies or tags, or raise the limit."
+    )]
+    Metadata { account: AccountId, limit_mib: u64 },
 }
 
 /// A guard that must be held until a new queue or topic has been created. Other requests to create

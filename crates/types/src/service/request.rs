@@ -92,6 +92,8 @@ pub struct ReceiveRequest {
     pub wait_time_seconds: Option<u32>,
     /// The `ReceiveRequestAttemptId`, or empty if there is none. It applies only to FIFO queues.
     pub attempt_id: String,
+    /// Ends the wait of a long poll early, which then returns no messages.
+    pub interrupt: crate::Interrupt,
 }
 
 #[derive(Clone, Debug)]

@@ -4,29 +4,33 @@ use std::fmt;
 
 use squorum_http::LimitCounts;
 use squorum_node::QuotaObservation;
+use squorum_types::service::{QuotaKind, QuotaUsage};
 
 use super::encoder::MetricsEncoder;
 
 #[derive(Clone, Debug, Default)]
 pub struct LimitMetrics {
     pub quotas: QuotaObservation,
-    pub rate_rejections: u64,
     pub sqs_port: LimitCounts,
     pub admin_port: LimitCounts,
 }
 
 pub(super) fn write(encoder: &mut MetricsEncoder<'_>, limits: &LimitMetrics) -> fmt::Result {
     let (quotas, sqs, admin) = (&limits.quotas, limits.sqs_port, limits.admin_port);
+    let of = |kind: QuotaKind| {
+        (
+            kind.setting(),
+            quotas.rejected.get(&kind).copied().unwrap_or(0),
+        )
+    };
     let rejections = [
         ("allowed-regions", quotas.rejected_by_regions),
-        ("max-queues-per-account", quotas.rejected_by_queues),
-        ("max-topics-per-account", quotas.rejected_by_topics),
-        (
-            "max-stored-mib-per-account",
-            quotas.rejected_by_stored_bytes,
-        ),
-        ("max-requests-per-second", limits.rate_rejections),
-        ("max-connections-per-address", sqs.rejected_by_address),
+        of(QuotaKind::Queues),
+        of(QuotaKind::Topics),
+        of(QuotaKind::StoredBytes),
+        of(QuotaKind::MetadataBytes),
+        of(QuotaKind::RequestRate),
+        of(QuotaKind::Connections),
         ("connection-memory-mib", sqs.rejected_for_memory),
     ];
     encoder.counters(
@@ -47,15 +51,46 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, limits: &LimitMetrics) -> 
          room for new connections",
         evictions.map(|(port, reason, count)| ([("port", port), ("reason", reason)], count)),
     )?;
-    let Some(bytes_max) = quotas.stored_bytes_max else {
-        return Ok(());
-    };
-    encoder.gauge(
-        "squorum_account_stored_bytes_max",
-        "Maximum number of bytes that each account may store. Exported only if this quota \
-         is set",
-        bytes_max,
+    encoder.counters(
+        "squorum_connections_yielded",
+        "Number of connections that were closed after a response because their caller held the \
+         most of a full port. A long poll on such a connection ends early",
+        [
+            ([("port", "sqs")], sqs.yielded),
+            ([("port", "admin")], admin.yielded),
+        ],
     )?;
+    write_usage(encoder, quotas)
+}
+
+fn labels(usage: &QuotaUsage) -> [(&'static str, &str); 2] {
+    [("limit", usage.kind.setting()), ("subject", &usage.subject)]
+}
+
+fn write_usage(encoder: &mut MetricsEncoder<'_>, quotas: &QuotaObservation) -> fmt::Result {
+    if !quotas.usage.is_empty() {
+        encoder.gauges(
+            "squorum_quota_usage",
+            "Amount of a quota that an account, user, role or client address uses. Sizes are in \
+             bytes. Exported only for quotas that are set",
+            quotas.usage.iter().map(|it| (labels(it), it.used)),
+        )?;
+        encoder.gauges(
+            "squorum_quota_limit",
+            "The limit that applies to `squorum_quota_usage`, in the same unit",
+            quotas.usage.iter().map(|it| (labels(it), it.limit)),
+        )?;
+    }
+    if let Some(bytes_max) = quotas.stored_bytes_max {
+        encoder.gauge(
+            "squorum_account_stored_bytes_max",
+            "Maximum number of bytes that an account without an override may store. Exported \
+             only if this quota is set",
+            bytes_max,
+        )?;
+    } else if quotas.stored_bytes.is_empty() {
+        return Ok(());
+    }
     let accounts = quotas.stored_bytes.iter();
     encoder.gauges(
         "squorum_account_stored_bytes",

@@ -121,6 +121,12 @@ fn complete_scrape() -> Scrape {
     requests.actions[0].responses = classes.map(|class| (class, 1)).into();
     let mut limits = LimitMetrics::default();
     limits.quotas.stored_bytes_max = Some(1);
+    limits.quotas.usage = vec![squorum_types::service::QuotaUsage {
+        kind: squorum_types::service::QuotaKind::Queues,
+        subject: AccountId::DEFAULT.to_owned(),
+        used: 1,
+        limit: 1,
+    }];
     limits.quotas.stored_bytes = vec![(AccountId::default(), 1)];
     let counts = |names: &[&'static str]| names.iter().map(|name| (*name, 0)).collect();
     // List every field explicitly. That way, if someone adds a new group of metrics, this code

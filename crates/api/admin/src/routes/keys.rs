@@ -89,7 +89,9 @@ async fn rotate_account_key(node: &ManagedNode, account: &str) -> Response {
 
 pub(super) fn change_error_response(error: &ChangeError) -> Response {
     let status = match error {
-        ChangeError::Conflict | ChangeError::FeatureNotEnabled => StatusCode::CONFLICT,
+        ChangeError::Conflict | ChangeError::FeatureNotEnabled | ChangeError::Quota(_) => {
+            StatusCode::CONFLICT
+        }
         ChangeError::Store(RecordError::Unavailable { .. }) => StatusCode::SERVICE_UNAVAILABLE,
         ChangeError::Store(RecordError::Internal { .. }) => StatusCode::INTERNAL_SERVER_ERROR,
     };

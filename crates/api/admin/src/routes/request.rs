@@ -8,6 +8,7 @@ use axum::extract::{FromRequest, Request};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::de::DeserializeOwned;
+use squorum_types::parse_cost::has_more_values;
 
 use super::response::rejection;
 
@@ -16,6 +17,8 @@ const JSON: &str = "application/json";
 /// because deserializing a tagged enum can use many times more memory than the size of the JSON
 /// text.
 pub(super) const JSON_BYTES_MAX: usize = 16 * 1024;
+/// Maximum number of JSON values in a body, which matters for routes that accept larger bodies.
+const VALUES_MAX: usize = 4_096;
 
 pub(crate) struct JsonBody<T, const BYTES_MAX: usize = JSON_BYTES_MAX>(pub(super) T);
 
@@ -35,8 +38,10 @@ impl<S: Send + Sync, T: DeserializeOwned, const BYTES_MAX: usize> FromRequest<S>
                 "the Content-Type header must be application/json",
             ));
         }
-        if body.len() > BYTES_MAX {
-            let reason = format!("the request body must not exceed {BYTES_MAX} bytes");
+        if body.len() > BYTES_MAX || has_more_values(&body, VALUES_MAX) {
+            let reason = format!(
+                "the request body must not exceed {BYTES_MAX} bytes or {VALUES_MAX} values"
+            );
             return Err(rejection(StatusCode::PAYLOAD_TOO_LARGE, &reason));
         }
         let value = serde_json::from_slice(&body);

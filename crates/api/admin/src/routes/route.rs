@@ -196,10 +196,11 @@ impl Route {
     pub(crate) fn action<'a>(&self, name: &'a str) -> Action<'a> {
         use Rule::{Cluster, Messages, Metrics, Owner, Public, Queue, Status};
         let (signature, category) = match self.rule {
-            Public => (Signature::Link, Category::Monitoring),
+            Public => (Signature::Link, Category::Health),
             Rule::Session => (Signature::Optional, Category::Monitoring),
             Messages(_) if self.is_read_only => (Signature::Required, Category::Peek),
-            _ if self.is_read_only => (Signature::Required, Category::Monitoring),
+            Status(_) | Metrics(_) => (Signature::Required, Category::Monitoring),
+            _ if self.is_read_only => (Signature::Required, Category::Report),
             _ => (Signature::RequiredOncePrepared, Category::Write),
         };
         Action {

@@ -14,6 +14,7 @@ use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueName, Region};
 
 use super::response::{json, rejection};
+use crate::quotas;
 use crate::state::AdminState;
 
 /// Returns the cluster status. The HTTP status is 200 even if the cluster is unhealthy.
@@ -37,6 +38,8 @@ pub(crate) async fn status(State(state): State<AdminState>) -> Response {
     unconfirmed
         .into_iter()
         .for_each(|finding| status.add(finding));
+    let quotas = state.running().map(|it| quotas::findings(&it));
+    (quotas.into_iter().flatten()).for_each(|finding| status.add(finding));
     let last_backup_at = state
         .running()
         .and_then(|it| it.node.backups.last_backup_at());

@@ -6,6 +6,7 @@ use squorum_identities::named_principals::BindError;
 use squorum_pipeline::AccessError;
 use squorum_policy::PolicyError;
 use squorum_records::{ChangeError, RecordError};
+use squorum_types::service::QuotaError;
 use thiserror::Error;
 
 use crate::protocol::{Fault, ResponseClass, echo};
@@ -49,6 +50,8 @@ pub(crate) enum IamError {
     // Limits
     #[error("Cannot exceed quota for {quota}: {limit}")]
     Quota { quota: &'static str, limit: usize },
+    #[error(transparent)]
+    AccountQuota(QuotaError),
     #[error("Maximum policy size of {limit} bytes exceeded for {kind} {name}")]
     InlinePoliciesTooLong {
         limit: usize,
@@ -149,9 +152,10 @@ impl IamError {
             E::EntityExists { .. } | E::PolicyExists { .. } => ("EntityAlreadyExists", 409),
             E::DeleteConflict(_) => ("DeleteConflict", 409),
             E::ConcurrentModification => ("ConcurrentModification", 409),
-            E::Quota { .. } | E::InlinePoliciesTooLong { .. } | E::TooManyVersions { .. } => {
-                ("LimitExceeded", 409)
-            }
+            E::Quota { .. }
+            | E::AccountQuota(_)
+            | E::InlinePoliciesTooLong { .. }
+            | E::TooManyVersions { .. } => ("LimitExceeded", 409),
             E::PackedPolicyTooLarge { .. } | E::PackedTagsTooLarge { .. } => {
                 ("PackedPolicyTooLarge", 400)
             }
@@ -198,6 +202,7 @@ impl From<ChangeError> for IamError {
         match error {
             ChangeError::Conflict => IamError::ConcurrentModification,
             ChangeError::FeatureNotEnabled => IamError::UpgradeIncomplete(error),
+            ChangeError::Quota(error) => IamError::AccountQuota(error),
             ChangeError::Store(error) => error.into(),
         }
     }

@@ -128,6 +128,7 @@ impl From<ChangeError> for LambdaError {
                 "Event source mappings are not available until the cluster upgrade is complete. \
                  Upgrade all nodes, then run `squorum upgrade finish`.",
             ),
+            ChangeError::Quota(error) => LambdaError::InvalidValue(error.to_string()),
             ChangeError::Store(error) => error.into(),
         }
     }

@@ -8,6 +8,7 @@ use squorum_proto::push::Mapping;
 use squorum_records::TypedRecords;
 use squorum_records::{ChangeError, Record};
 use squorum_types::Feature;
+use squorum_types::parse_cost::has_more_values;
 use squorum_types::service::Authorized;
 
 use super::error::{JSON, invalid, violation};
@@ -19,6 +20,8 @@ const KIND: &str = "AWS::Lambda::EventSourceMapping";
 const ARN_RULE: &str = "satisfy regular expression pattern: arn:(aws[a-zA-Z-]*):lambda:.+";
 /// Maximum size of a request body. The largest valid request has 10 filters and 50 tags.
 const BODY_BYTES_MAX: usize = 256 * 1024;
+/// Maximum number of JSON values in a body. A valid request has fewer than 200.
+const VALUES_MAX: usize = 1_024;
 
 pub(crate) struct Operation<'r> {
     route: Route,
@@ -175,7 +178,11 @@ impl squorum_pipeline::Operation for Operation<'_> {
     fn decode(&mut self) -> Result<Value, LambdaError> {
         let body = match self.body.trim_ascii() {
             [] => Ok(Map::new()),
-            body if body.len() > BODY_BYTES_MAX => Err("the body is too large".to_owned()),
+            body if body.len() > BODY_BYTES_MAX || has_more_values(body, VALUES_MAX) => {
+                Err(format!(
+                    "the body is too large; the limits are {BODY_BYTES_MAX} bytes and {VALUES_MAX} values"
+                ))
+            }
             body => serde_json::from_slice(body).map_err(|error| echo(&error.to_string())),
         };
         let mut members = body.map_err(LambdaError::InvalidContent)?;

@@ -4,6 +4,7 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::Arc;
+use std::task::Poll;
 
 use bytes::Bytes;
 use http::uri::Authority;
@@ -31,6 +32,8 @@ const HOST_BYTES_MAX: usize = 255 + ":65535".len();
 /// policy conditions against a long `User-Agent` header can be just as slow.
 const INLINE_BODY_BYTES_MAX: usize = 512 * 1024;
 const INLINE_USER_AGENT_BYTES_MAX: usize = 4 * 1024;
+/// A smaller request whose body exceeds this size waits for its turn before it is verified.
+const IMMEDIATE_BODY_BYTES_MAX: usize = 128 * 1024;
 
 /// State that is shared by all connections to the SQS port.
 pub(crate) struct FrontEnd {
@@ -144,7 +147,7 @@ impl FrontEnd {
         create: Option<Bytes>,
     ) -> Served<Response> {
         let reservation = match is_large(request) {
-            true => Some(Box::pin(self.large_requests.reserve()).await),
+            true => Some(Box::pin(self.large_requests.reserve(request.claimant())).await),
             false => None,
         };
         let exchange = Exchange {
@@ -158,12 +161,18 @@ impl FrontEnd {
             create,
         };
         let mut serving = pin!(self.pipeline.serve(&*self.service, exchange, request));
-        if let Some(Ok(reservation)) = reservation
-            && let Some(served) = reservation.start(serving.as_mut()).await
-        {
-            return served;
+        let started = match reservation {
+            Some(Ok(reservation)) => reservation.start(serving.as_mut()).await,
+            None if request.body.len() > IMMEDIATE_BODY_BYTES_MAX => {
+                let turns = &self.pipeline.turns;
+                Box::pin(turns.poll(request.claimant(), serving.as_mut())).await
+            }
+            _ => Poll::Pending,
+        };
+        match started {
+            Poll::Ready(served) => served,
+            Poll::Pending => serving.await,
         }
-        serving.await
     }
 
     /// Handles a request as if it had come from the loopback interface.
@@ -179,6 +188,7 @@ impl FrontEnd {
             head,
             body,
             origin: &squorum_http::Origin::direct(local.ip()),
+            connection: None,
             needs_known_host: false,
         };
         let connection_info = ConnectionInfo {

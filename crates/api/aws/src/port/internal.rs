@@ -67,6 +67,7 @@ impl InternalClient {
             head: &head,
             body: &body,
             origin: &squorum_http::Origin::direct(Ipv4Addr::LOCALHOST.into()),
+            connection: None,
             needs_known_host: false,
         };
         let exchange = Exchange {

@@ -18,6 +18,7 @@ use squorum_pipeline::Pipeline;
 use squorum_topics::{SubscriptionArn, TopicArn};
 use squorum_types::Entropy;
 use squorum_types::limits::{BATCH_BYTES_MAX, MESSAGE_BYTES_MAX};
+use squorum_types::service::QuotaUsage;
 
 use super::date_header::DateHeader;
 use super::front_end::{ConnectionInfo, Entry, FrontEnd};
@@ -89,6 +90,11 @@ impl ServerHandle {
 
     pub fn limit_counts(&self) -> LimitCounts {
         self.http.limit_counts()
+    }
+
+    /// Returns the usage of the client address with the most connections, if their number is limited.
+    pub fn quota_usage(&self) -> Option<QuotaUsage> {
+        self.http.quota_usage()
     }
 
     /// Returns the request metrics for each action.
@@ -276,6 +282,7 @@ impl SqsHandler {
                     head,
                     body: &body.bytes,
                     origin: &origin,
+                    connection: Some(connection),
                     needs_known_host: self.entry != Entry::SqsPort,
                 };
                 let served = self

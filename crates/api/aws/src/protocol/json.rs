@@ -1,7 +1,7 @@
 //! Parsing of AWS JSON 1.0 request bodies.
 
-use memchr::memchr3_iter;
 use serde::Deserialize;
+use squorum_types::parse_cost::has_more_values;
 
 use super::{DecodeError, echo};
 
@@ -21,37 +21,11 @@ pub(crate) fn parse<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Result<T, DecodeE
         let message = "Request body is not a JSON object".to_owned();
         return Err(DecodeError::Malformed(message));
     }
-    if has_too_many_values(body) {
+    if has_more_values(body, VALUES_MAX) {
         let message = format!("Request body has more than {VALUES_MAX} JSON values");
         return Err(DecodeError::Malformed(message));
     }
     serde_json::from_slice(body).map_err(|error| parse_error(&error))
-}
-
-/// Returns `true` if the body contains more than `VALUES_MAX` JSON values. To count the values
-/// without parsing them, we count the opening brackets and commas outside of strings.
-fn has_too_many_values(body: &[u8]) -> bool {
-    let precedes_value = |byte: &&u8| matches!(byte, b'[' | b'{' | b',');
-    // Fast path: count all brackets and commas, including those inside strings. This may
-    // overestimate the number of values, but never underestimates it. If the count is within the
-    // limit, we can skip the exact check.
-    if body.len() <= VALUES_MAX
-        || memchr3_iter(b'[', b'{', b',', body)
-            .nth(VALUES_MAX)
-            .is_none()
-    {
-        return false;
-    }
-    let (mut is_string, mut is_escaped) = (false, false);
-    let outside_strings = body.iter().filter(|byte| {
-        is_string ^= **byte == b'"' && !is_escaped;
-        is_escaped = **byte == b'\\' && !is_escaped;
-        !is_string
-    });
-    outside_strings
-        .filter(precedes_value)
-        .nth(VALUES_MAX)
-        .is_some()
 }
 
 fn parse_error(error: &serde_json::Error) -> DecodeError {
@@ -76,7 +50,7 @@ mod tests {
     #[test]
     fn only_values_outside_strings_are_limited() {
         let commas = ",".repeat(VALUES_MAX);
-        let is_rejected = |body: String| has_too_many_values(body.as_bytes());
+        let is_rejected = |body: String| has_more_values(body.as_bytes(), VALUES_MAX);
         assert!(!is_rejected(format!(r#"{{"a":"\"{commas}"}}"#)));
         assert!(is_rejected(format!(r#"{{"a":"\\"{commas}}}"#)));
         assert!(!is_rejected(commas));

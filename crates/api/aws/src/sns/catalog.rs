@@ -9,10 +9,11 @@ use parking_lot::Mutex;
 use prost::Message;
 use squorum_identities::Identities;
 use squorum_proto::topic::{Protocol, Subscription};
+use squorum_shares::Pool;
 use squorum_topics::{
     FilterPolicy, SubscriptionArn, SubscriptionId, TopicArn, delivery_queue, records,
 };
-use squorum_types::QueueArn;
+use squorum_types::{Claimant, QueueArn};
 use tokio::time::timeout;
 
 use super::error::{SnsError, internal, throttled};
@@ -28,14 +29,23 @@ const INLINE_FILTER_BYTES_MAX: usize = 64 * 1024;
 /// Maximum time that a request waits for its turn to load a topic with large filter policies.
 const LARGE_WAIT_MAX: Duration = Duration::from_secs(10);
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Catalog {
     // The lock is held only for a single lookup or insertion.
     cached: Mutex<Cached>,
-    /// A lock that is held while loading a topic with large filter policies. Such a topic needs a
-    /// lot of memory while it is loading, because both its raw and parsed forms are in memory, so
-    /// we load only one at a time.
-    large: tokio::sync::Mutex<()>,
+    /// The right to load a topic with large filter policies. Such a topic needs a lot of memory
+    /// while it is loading, because both its raw and parsed forms are in memory, so we load only
+    /// one at a time.
+    large: Pool,
+}
+
+impl Default for Catalog {
+    fn default() -> Catalog {
+        Catalog {
+            cached: Mutex::default(),
+            large: Pool::fillable(1),
+        }
+    }
 }
 
 #[derive(Debug, Default)]
@@ -122,11 +132,12 @@ impl Catalog {
         if filters.sum::<usize>() <= INLINE_FILTER_BYTES_MAX {
             return Ok(Some(self.insert(stored.parse()?, revision)));
         }
-        let _guard = match self.large.try_lock() {
-            Ok(guard) => guard,
-            Err(_) => {
+        let claimant = Claimant::new(arn.account.as_str(), arn);
+        let _guard = match self.large.try_acquire(claimant, 1) {
+            Some(guard) => guard,
+            None => {
                 drop(stored);
-                let guard = timeout(LARGE_WAIT_MAX, self.large.lock()).await;
+                let guard = timeout(LARGE_WAIT_MAX, self.large.acquire(claimant, 1)).await;
                 let guard = guard.map_err(|_| throttled())?;
                 if let Some(known) = self.cached.lock().get(arn, revision) {
                     return Ok(Some(known));
@@ -138,7 +149,7 @@ impl Catalog {
                 guard
             }
         };
-        let parsed = threads.run(move || stored.parse()).await??;
+        let parsed = threads.run(claimant, move || stored.parse()).await??;
         Ok(Some(self.insert(parsed, revision)))
     }
 

@@ -38,7 +38,7 @@ impl Operation for GetCertificate {
             name: "GetSigningCertificate",
             permission: Permission::None,
             signature: Signature::Link,
-            category: Category::Monitoring,
+            category: Category::Report,
         }
     }
 

@@ -82,7 +82,9 @@ impl Context<'_> {
         let topic = &parsed_topic.topic;
         let notification = &message.publication.notification;
         let filtering = &self.sns.filtering;
-        let mut matching = filtering.select(parsed_topic, notification).await?;
+        let mut matching = filtering
+            .select(self.caller.claimant(), parsed_topic, notification)
+            .await?;
         matching.retain(|it| message.protocols.includes(it));
         let candidates = parsed_topic.subscribers.iter();
         let candidates = candidates
@@ -172,9 +174,12 @@ impl Context<'_> {
         stored.base_url = self.base_url.to_owned();
         if !topic.arn.is_fifo() {
             let (unsigned, version) = (stored.clone(), topic.signature_version());
-            let signed = self.sns.signing.sign(self.service, move |signer| {
-                notification::sign(&unsigned, id, signer, version)
-            });
+            let signed =
+                self.sns
+                    .signing
+                    .sign(self.service, self.caller.claimant(), move |signer| {
+                        notification::sign(&unsigned, id, signer, version)
+                    });
             stored.signature = Some(signed.await?);
         }
         Ok(())

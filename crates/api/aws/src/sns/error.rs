@@ -128,6 +128,7 @@ impl SnsError {
             E::Quota(QuotaError::TooMany { .. } | QuotaError::TooManyRegions { .. }) => {
                 (403, "TopicLimitExceeded")
             }
+            E::Quota(QuotaError::Metadata { .. }) => (403, "LimitExceeded"),
             E::Forbidden(_)
             | E::EndpointNotAllowed(_)
             | E::Access(AccessError::Denied(_))
@@ -199,6 +200,7 @@ impl From<ChangeError> for SnsError {
         match error {
             ChangeError::Conflict => throttled(),
             ChangeError::FeatureNotEnabled => SnsError::UpgradeIncomplete,
+            ChangeError::Quota(error) => SnsError::Quota(error),
             ChangeError::Store(error) => error.into(),
         }
     }

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use squorum_proto::topic::Notification;
 use squorum_topics::Filterable;
+use squorum_types::Claimant;
 
 use super::catalog::{ParsedTopic, Subscriber};
 use super::error::SnsError;
@@ -37,6 +38,7 @@ impl Filtering {
     /// Returns the subscribers whose filter policies match the message.
     pub(super) async fn select<'a>(
         &self,
+        claimant: Claimant,
         parsed_topic: &'a Arc<ParsedTopic>,
         message: &Notification,
     ) -> Result<Vec<&'a Subscriber>, SnsError> {
@@ -46,7 +48,7 @@ impl Filtering {
             let accepted = subscribers.iter().filter(|it| parsed.passes(it, message));
             return Ok(accepted.collect());
         }
-        let accepted = Box::pin(self.evaluate_in_slices(parsed_topic, message)).await?;
+        let accepted = Box::pin(self.evaluate_in_slices(claimant, parsed_topic, message)).await?;
         let decided = subscribers.iter().zip(accepted);
         Ok(decided
             .filter_map(|(it, passes)| passes.then_some(it))
@@ -55,6 +57,7 @@ impl Filtering {
 
     async fn evaluate_in_slices(
         &self,
+        claimant: Claimant,
         parsed_topic: &Arc<ParsedTopic>,
         message: &Notification,
     ) -> Result<Vec<bool>, SnsError> {
@@ -67,7 +70,7 @@ impl Filtering {
         // Each call to `run_slice` evaluates at least one subscriber's filter, so this loop always
         // makes progress.
         while job.accepted.len() < parsed_topic.subscribers.len() {
-            job = self.threads.run(move || job.run_slice()).await?;
+            job = self.threads.run(claimant, move || job.run_slice()).await?;
         }
         Ok(job.accepted)
     }

@@ -3,6 +3,7 @@
 use squorum_identities::Identities;
 use squorum_proto::topic::Notification;
 use squorum_topics::{SubscriptionArn, TopicArn};
+use squorum_types::Claimant;
 
 use super::Sns;
 use super::error::SnsError;
@@ -45,7 +46,11 @@ impl Sns {
         let threads = &self.filtering.threads;
         let parsed_topic = self.catalog.parsed_topic(records, topic, threads).await?;
         let parsed_topic = parsed_topic.ok_or(SnsError::NotFound("Topic"))?;
-        let subscribers = self.filtering.select(&parsed_topic, &notification).await?;
+        let claimant = Claimant::unidentified(topic);
+        let subscribers = self
+            .filtering
+            .select(claimant, &parsed_topic, &notification)
+            .await?;
         let arns = subscribers.iter().map(|it| SubscriptionArn {
             topic: topic.clone(),
             id: it.id,

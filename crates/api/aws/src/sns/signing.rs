@@ -8,6 +8,7 @@ use squorum_identities::exposure::is_always_encrypted;
 use squorum_proto::topic::SigningKey;
 use squorum_records::{Change, ChangeError, Record, Records};
 use squorum_topics::{Signer, SigningError, records};
+use squorum_types::Claimant;
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 
@@ -43,15 +44,16 @@ impl Signing {
     pub(super) async fn sign<T: Send + 'static>(
         &self,
         service: &dyn Backend,
+        claimant: Claimant,
         sign: impl FnOnce(&Signer) -> Result<T, SigningError> + Send + 'static,
     ) -> Result<T, SnsError> {
         let mut signer = self.current(service)?;
         if signer.is_none() {
-            Box::pin(self.generate_key(service)).await?;
+            Box::pin(self.generate_key(service, claimant)).await?;
             signer = self.current(service)?;
         }
         let signer = signer.ok_or_else(|| internal("the signing key is missing"))?;
-        self.run_blocking(move || sign(&signer)).await
+        Ok(self.threads.run(claimant, move || sign(&signer)).await??)
     }
 
     fn current(&self, records: &dyn Records) -> Result<Option<Arc<Signer>>, SnsError> {
@@ -73,14 +75,18 @@ impl Signing {
         Ok(cached.clone())
     }
 
-    async fn generate_key(&self, service: &dyn Backend) -> Result<(), SnsError> {
+    async fn generate_key(
+        &self,
+        service: &dyn Backend,
+        claimant: Claimant,
+    ) -> Result<(), SnsError> {
         let _guard = timeout(GENERATION_TIMEOUT, self.generating.lock())
             .await
             .map_err(|_| throttled())?;
         if self.current(service)?.is_some() {
             return Ok(());
         }
-        let mut key = Record::new(self.run_blocking(Signer::generate).await?);
+        let mut key = Record::new(self.threads.run(claimant, Signer::generate).await??);
         key.value.is_always_encrypted = is_always_encrypted(service)?;
         match service
             .commit(Change::default().put(&records::signing_key(), &key))
@@ -90,12 +96,5 @@ impl Signing {
             Err(ChangeError::Conflict) => Ok(()),
             changed => Ok(changed?),
         }
-    }
-
-    async fn run_blocking<T: Send + 'static>(
-        &self,
-        work: impl FnOnce() -> Result<T, SigningError> + Send + 'static,
-    ) -> Result<T, SnsError> {
-        Ok(self.threads.run(work).await??)
     }
 }

@@ -109,6 +109,7 @@ impl From<ChangeError> for ApiError {
     fn from(error: ChangeError) -> ApiError {
         match error {
             ChangeError::Conflict | ChangeError::FeatureNotEnabled => ApiError::Throttled,
+            ChangeError::Quota(error) => ApiError::Quota(error),
             ChangeError::Store(error) => AccessError::from(error).into(),
         }
     }

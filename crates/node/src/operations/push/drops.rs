@@ -4,9 +4,11 @@
 //! that it was lost. The counts are kept in memory, and outlast the move of a job to another node.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 
 use squorum_proto::push::DropReport;
-use squorum_types::{Timestamp, printable};
+use squorum_shares::{Pool, Share};
+use squorum_types::{Claimant, Timestamp, printable};
 
 /// A subscription's drops are reported until it has had none for this long.
 const REPORTED_MS: u64 = 60 * 60 * 1000;
@@ -15,9 +17,22 @@ const WARNING_INTERVAL_MS: u64 = 60 * 1000;
 const SUBSCRIPTIONS_MAX: usize = 1_000;
 const REASON_CHARACTERS_MAX: usize = 300;
 
-/// The report of each subscription and the time of its last warning, keyed by ARN.
-#[derive(Debug, Default)]
-pub(crate) struct Drops(BTreeMap<String, (DropReport, Timestamp)>);
+#[derive(Debug)]
+pub(crate) struct Drops {
+    /// The report of each subscription and the time of its last warning, keyed by ARN.
+    reports: BTreeMap<String, (DropReport, Timestamp, Share)>,
+    /// Keeps one account from filling the table and thereby hiding the drops of the others.
+    places: Pool,
+}
+
+impl Default for Drops {
+    fn default() -> Drops {
+        Drops {
+            reports: BTreeMap::new(),
+            places: Pool::new(SUBSCRIPTIONS_MAX),
+        }
+    }
+}
 
 impl Drops {
     /// Counts a drop, and returns the subscription's total if a warning is due. That is the case
@@ -28,13 +43,15 @@ impl Drops {
         reason: &str,
         now: Timestamp,
     ) -> Option<u64> {
-        if self.0.len() >= SUBSCRIPTIONS_MAX && !self.0.contains_key(&subscription) {
-            return None;
-        }
-        let (report, warned_at) = self
-            .0
-            .entry(subscription.clone())
-            .or_insert((DropReport::default(), now));
+        let (report, warned_at, _) = match self.reports.entry(subscription.clone()) {
+            Entry::Occupied(entry) => entry.into_mut(),
+            Entry::Vacant(entry) => {
+                let mut fields = subscription.split(':').skip(4);
+                let topic = Claimant::new(fields.next().unwrap_or(""), fields.next());
+                let place = self.places.try_acquire(topic, 1)?;
+                entry.insert((DropReport::default(), now, place))
+            }
+        };
         if report.count == 0 || !is_recent(report, now) {
             (report.subscription, report.count, report.first_at_ms) = (subscription, 0, now.0);
         }
@@ -51,13 +68,14 @@ impl Drops {
 
     /// Forgets the old drops, and returns up to `count_max` of the other reports.
     pub(super) fn recent(&mut self, count_max: usize, now: Timestamp) -> Vec<DropReport> {
-        self.0.retain(|_, (report, _)| is_recent(report, now));
-        let reports = self.0.values().take(count_max);
-        reports.map(|(report, _)| report.clone()).collect()
+        self.reports
+            .retain(|_, (report, ..)| is_recent(report, now));
+        let reports = self.reports.values().take(count_max);
+        reports.map(|(report, ..)| report.clone()).collect()
     }
 
     pub(super) fn forget(&mut self, subscription: &str) {
-        self.0.remove(subscription);
+        self.reports.remove(subscription);
     }
 }
 
@@ -92,15 +110,17 @@ mod tests {
     }
 
     #[test]
-    fn the_number_of_subscriptions_is_limited() {
+    fn one_topic_leaves_room_for_the_subscriptions_of_others() {
         let mut drops = Drops::default();
         for number in 0..=SUBSCRIPTIONS_MAX {
             drops.record(number.to_string(), "401", Timestamp(1));
         }
         assert_eq!(
             drops.recent(usize::MAX, Timestamp(1)).len(),
-            SUBSCRIPTIONS_MAX
+            SUBSCRIPTIONS_MAX * 9 / 10
         );
+        let other = "arn:aws:sns:us-east-1:111111111111:topic:id".to_owned();
+        assert_eq!(drops.record(other, "401", Timestamp(1)), Some(1));
         assert_eq!(drops.record("0".to_owned(), "401", Timestamp(1)), Some(2));
     }
 }

@@ -29,7 +29,7 @@ use bytes::Bytes;
 use futures::future::join_all;
 use squorum_proto::queue::Receive;
 use squorum_types::service::{Delivery, QueueInfo, ReceiveRequest, ServiceError};
-use squorum_types::{DeduplicationHash, PartitionId};
+use squorum_types::{DeduplicationHash, Interrupt, PartitionId};
 use tokio::time::Instant;
 
 use self::encrypted::{HOLD_SECONDS, ONLY_STUBS, SKIP_TIME, is_key_error};
@@ -49,6 +49,7 @@ struct ReceiveParams {
     /// Whether this is a short poll. A short poll does not wait for messages, and it can return an
     /// error if the queue has reached its in-flight limit.
     is_short_poll: bool,
+    interrupt: Interrupt,
 }
 
 impl ReceiveParams {
@@ -94,6 +95,7 @@ impl Gateway {
             visibility_timeout_seconds: request.visibility_timeout_seconds,
             attempt_hash: attempt_hash(queue, &request.attempt_id),
             is_short_poll: wait_seconds == 0,
+            interrupt: request.interrupt,
         };
         let is_held = params.visibility_seconds(queue) == 0 && self.may_defer();
         if is_held {
@@ -126,7 +128,8 @@ impl Gateway {
                 received => break received?,
             }
             let now = Instant::now();
-            if now >= *skip_until.get_or_insert(deadline.max(now + SKIP_TIME)) {
+            let skip_until = *skip_until.get_or_insert(deadline.max(now + SKIP_TIME));
+            if now >= skip_until || params.interrupt.is_raised() {
                 break Delivery::empty();
             }
         };
@@ -245,7 +248,7 @@ impl Gateway {
         {
             return Ok(delivery);
         }
-        if *self.dispatch.draining.borrow() {
+        if self.must_end(params) {
             return Ok(Delivery::empty());
         }
         // Query the leaders once more before returning an empty response. The local replica may be

@@ -31,17 +31,17 @@ const NO_MAJORITY: &str = "this node cannot reach a majority of the cluster";
 impl Gateway {
     /// Waits until a local readiness index shows available messages, then receives them.
     ///
-    /// Returns `None` if the deadline passes, `interrupt` completes, or the node starts to shut down.
+    /// Returns `None` if the deadline passes, `answered` completes, or the poll [must end](Self::must_end).
     pub(super) async fn wait(
         &self,
         queue: &Arc<QueueInfo>,
         partitions: &[PartitionId],
         params: &ReceiveParams,
         deadline: Instant,
-        interrupt: impl Future<Output = ()>,
+        answered: impl Future<Output = ()>,
     ) -> Result<Option<Delivery>, ServiceError> {
         let mut draining = self.dispatch.draining.subscribe();
-        let mut interrupt = std::pin::pin!(interrupt);
+        let mut answered = std::pin::pin!(answered);
         let mut pause = Duration::ZERO;
         while Instant::now() < deadline {
             // A receive that accompanies a send may find nothing, which must not use up its attempt ID.
@@ -56,7 +56,8 @@ impl Gateway {
                 () = self.cluster.view.cut_off() => return Err(unavailable(NO_MAJORITY)),
                 () = stopped(&mut draining) => break,
                 wakeup = tokio::time::timeout_at(deadline, waiting.next_wakeup()) => wakeup,
-                () = &mut interrupt => break,
+                () = &mut answered => break,
+                () = params.interrupt.raised() => break,
             };
             let Ok(wakeup) = wakeup else { break };
             drop(waiting);
@@ -90,6 +91,11 @@ impl Gateway {
             }
         }
         self.check_majority().await.map(|()| None)
+    }
+
+    /// Returns `true` if the node is shutting down, or if other clients need the poll's connection.
+    pub(super) fn must_end(&self, params: &ReceiveParams) -> bool {
+        *self.dispatch.draining.borrow() || params.interrupt.is_raised()
     }
 
     /// Waits for the result of a receive that a send has proposed on behalf of this poll.
@@ -138,7 +144,7 @@ impl Gateway {
                 return Ok(delivery);
             }
             self.check_majority().await?;
-            if Instant::now() >= deadline || *self.dispatch.draining.borrow() {
+            if Instant::now() >= deadline || self.must_end(params) {
                 return Ok(Delivery::empty());
             }
             tokio::time::sleep_until(deadline.min(Instant::now() + LEADER_POLL_INTERVAL)).await;

@@ -48,7 +48,7 @@ impl Gateway {
             .quotas
             .reserve(&self.groups.store, &queue.account, bytes)
             .await?;
-        let admission = self.admit_to_memory(entries.len(), bytes)?;
+        let admission = self.admit_to_memory(caller, entries.len(), bytes)?;
         let mut results: Results = vec![Err(MessageError::Unavailable); entries.len()];
         let key = self.encryptor.message_key(&queue).await?;
         let mut prepared = self.prepare(caller, &queue, entries, key.as_deref(), &mut results);
@@ -93,18 +93,16 @@ impl Gateway {
 
     pub(super) fn admit_to_memory(
         &self,
+        caller: &Caller,
         messages: usize,
         bytes: usize,
     ) -> Result<Admission, ServiceError> {
-        let kibibytes = u32::try_from(bytes / 1024 + messages).unwrap_or(u32::MAX);
-        let semaphore = Arc::clone(&self.limits.send_kibibytes);
-        semaphore
-            .try_acquire_many_owned(kibibytes)
-            .map(Arc::new)
-            .map_err(|_| {
-                self.activity.metrics.sends_rejected.increment();
-                ServiceError::Throttled
-            })
+        let pool = &self.limits.send_kibibytes;
+        let share = pool.try_acquire(caller.claimant(), bytes / 1024 + messages);
+        share.map(Arc::new).ok_or_else(|| {
+            self.activity.metrics.sends_rejected.increment();
+            ServiceError::Throttled
+        })
     }
 
     /// Assigns IDs to the entries, encodes them and validates them. Returns the valid messages, and

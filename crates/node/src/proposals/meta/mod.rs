@@ -82,7 +82,11 @@ impl MetaHandle {
         let log_clock = LogClock::new(parts.clocks.clone());
         let state = MetaState::open(
             &parts.store,
-            (directory.clone(), identities.clone()),
+            (
+                directory.clone(),
+                identities.clone(),
+                parts.quotas.metadata.clone(),
+            ),
             notifiers.clone(),
             recent.clone(),
             parts.membership.clone(),

@@ -32,8 +32,11 @@ use crate::quotas::AccountQuotas;
 use crate::requests::{OperationError, unexpected};
 use crate::shards::Shards;
 
-/// Maximum number of tasks that run concurrently. Additional tasks wait until others finish.
+/// Maximum number of tasks that run concurrently. Accounts share them equally, and additional tasks
+/// wait until others finish.
 const TASKS_MAX: usize = 64;
+/// Maximum number of active tasks from which the running ones are chosen.
+const CANDIDATES_MAX: usize = 4_096;
 /// A task moves its messages in small steps, with this interval between them.
 const STEP: Duration = Duration::from_millis(100);
 /// How often to check for new tasks in the absence of a notification.
@@ -109,11 +112,23 @@ impl Mover {
     }
 
     fn active_tasks(&self) -> Result<Vec<(Arc<QueueInfo>, MoveTask)>, ServiceError> {
+        let (mut queues, mut counts) = (Vec::new(), BTreeMap::<_, usize>::new());
+        for queue in self.meta.active_moves(CANDIDATES_MAX)? {
+            if let Some(info) = self.meta.live_queue(queue)? {
+                let count = counts.entry(info.account.clone()).or_default();
+                *count += 1;
+                queues.push((*count, info));
+            }
+        }
+        // Take every account's first task, then every account's second task, and so on.
+        queues.sort_by_key(|(position, _)| *position);
+        queues.truncate(TASKS_MAX);
+        queues.sort_by_key(|(_, info)| info.id);
         let mut active = Vec::new();
-        for queue in self.meta.active_moves(TASKS_MAX)? {
-            let tasks = self.meta.move_tasks(queue)?;
+        for (_, info) in queues {
+            let tasks = self.meta.move_tasks(info.id)?;
             let task = tasks.into_iter().find(|task| task.status.is_active());
-            active.extend(self.meta.live_queue(queue)?.zip(task));
+            active.extend(task.map(|task| (info, task)));
         }
         Ok(active)
     }

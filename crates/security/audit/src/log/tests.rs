@@ -17,7 +17,10 @@ use crate::testing::{event, node};
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn write(log: &AuditLog, request_id: &str) {
-    log.write(&event(request_id, UserIdentity::unverified(None)));
+    log.write(
+        Claimant::default(),
+        &event(request_id, UserIdentity::unverified(None)),
+    );
 }
 
 /// Writes events with request IDs 0, 1, 2 and so on until the log starts dropping them. Returns the

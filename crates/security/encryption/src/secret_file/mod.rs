@@ -6,5 +6,5 @@ mod read;
 mod write;
 
 pub use self::encoding::encode_like;
-pub use self::read::{decode, read_bytes, read_text};
+pub use self::read::{decode, read_bytes, read_text, read_to_string};
 pub use self::write::write;

@@ -11,7 +11,7 @@ use super::encoding::Encoding;
 
 /// Maximum size of a file. This prevents us from reading forever from a file such as `/dev/zero`,
 /// while leaving plenty of space for a bundle of all public CAs.
-const FILE_BYTES_MAX: u64 = 16 << 20;
+const FILE_BYTES_MAX: u64 = 2 << 20;
 const BYTE_ORDER_MARK: char = '\u{feff}';
 /// The end-of-file character that DOS commands such as `copy a+b` append.
 const END_OF_FILE_MARK: char = '\u{1a}';
@@ -19,6 +19,12 @@ const END_OF_FILE_MARK: char = '\u{1a}';
 /// Reads a file and [decodes](decode) it.
 pub fn read_text(path: &Path) -> io::Result<Zeroizing<String>> {
     Ok(decode(&read_bytes(&File::open(path)?)?))
+}
+
+/// Like [`std::fs::read_to_string`], but fails if the file is implausibly large.
+pub fn read_to_string(path: impl AsRef<Path>) -> io::Result<String> {
+    let bytes = read_bytes(&File::open(path)?)?.to_vec();
+    String::from_utf8(bytes).map_err(|error| io::Error::new(ErrorKind::InvalidData, error))
 }
 
 /// Reads an open file to its end. Fails if the file is implausibly large.
@@ -47,6 +53,10 @@ pub fn decode(bytes: &[u8]) -> Zeroizing<String> {
     });
     let mut text = Zeroizing::new(String::with_capacity(decoded.len()));
     let content = decoded.trim_end_matches(['\0', END_OF_FILE_MARK]);
+    if !content.contains('\r') && !content.contains(BYTE_ORDER_MARK) {
+        text.push_str(content);
+        return text;
+    }
     let mut characters = content.chars().peekable();
     while let Some(character) = characters.next() {
         match character {

@@ -61,10 +61,10 @@ fn failed_writes_are_counted_and_output_resumes_on_a_new_line() {
     ] {
         reader.send(step).unwrap();
     }
-    lines.push(b"one\ntwo\n");
+    lines.push(Claimant::default(), b"one\ntwo\n");
     drop(reader);
     lines.finish(TIMEOUT);
-    lines.push(b"three\n");
+    lines.push(Claimant::default(), b"three\n");
     lines.finish(TIMEOUT);
     assert_eq!(text(&read), "one\nthree\n");
     assert_eq!(lines.lost(), LostLines { lines: 1, bytes: 4 });
@@ -79,11 +79,11 @@ fn failed_writes_are_counted_and_output_resumes_on_a_new_line() {
         reader.send(step).unwrap();
     }
     for line in ["one\n", "two\n"] {
-        lines.push(line.as_bytes());
+        lines.push(Claimant::default(), line.as_bytes());
         lines.finish(TIMEOUT);
     }
     drop(reader);
-    lines.push(b"three\n");
+    lines.push(Claimant::default(), b"three\n");
     lines.finish(TIMEOUT);
     assert_eq!(text(&read), "on\nthree\n");
     assert_eq!(lines.lost(), LostLines { lines: 2, bytes: 6 });
@@ -95,7 +95,7 @@ fn a_stalled_reader_blocks_no_caller_and_forced_lines_are_kept() {
     let line = [b"x".repeat(1023), b"\n".to_vec()].concat();
     let pushed = 3 * QUEUED_BYTES_MAX / line.len();
     for _ in 0..pushed {
-        lines.push(&line);
+        lines.push(Claimant::default(), &line);
     }
     lines.force_push(b"the end\n");
     lines.finish(Duration::from_millis(10));

@@ -47,7 +47,10 @@ impl History {
                 .take(LINE_BYTES_MAX)
                 .read_until(b'\n', &mut line);
             let length = read.map_err(Error::file("read", path))? as u64;
-            let is_last = length < LINE_BYTES_MAX && !line.ends_with(b"\n");
+            if length == LINE_BYTES_MAX && !line.ends_with(b"\n") {
+                return Err(invalid(format!("line {number} is longer than 1 MiB")));
+            }
+            let is_last = !line.ends_with(b"\n");
             match (number, serde_json::from_slice(&line)) {
                 (1, Ok(Record::Run(run))) if run.format == FORMAT => history.run = run,
                 (1, Ok(Record::Run(run))) => {

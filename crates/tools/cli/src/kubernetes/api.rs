@@ -10,6 +10,7 @@ use squorum_aws_client::variable;
 use squorum_client::credentials::endpoint_address;
 use squorum_client::transport::{TIMEOUT, TlsArguments, exchange, percent_encode};
 use squorum_client::{Address, RequestError};
+use squorum_encryption::secret_file;
 
 const SERVICE_ACCOUNT: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 
@@ -68,7 +69,7 @@ fn address() -> Option<Address> {
 }
 
 fn read(name: &str) -> Result<String, RequestError> {
-    match std::fs::read_to_string(Path::new(SERVICE_ACCOUNT).join(name)) {
+    match secret_file::read_to_string(Path::new(SERVICE_ACCOUNT).join(name)) {
         Ok(text) => Ok(text.trim().to_owned()),
         Err(error) => Err(RequestError::Other(format!(
             "cannot read {SERVICE_ACCOUNT}/{name}: {error}; this command works only in a pod that \

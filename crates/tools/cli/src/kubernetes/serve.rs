@@ -1,12 +1,12 @@
 //! `squorum kubernetes serve`: prepares a pod's volume and zone before its node starts.
 
 use std::ffi::OsString;
-use std::fs;
 use std::path::PathBuf;
 
 use clap::Args;
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
+use squorum_encryption::secret_file;
 
 use super::pods::Pods;
 use super::startup::{PodState, Startup};
@@ -82,7 +82,7 @@ pub(super) fn prepare(
 
 /// Looks up the zone once for each pod, so that a container can restart without the API server.
 fn zone(state: &PodState, node: &str, label: &str) -> Result<String, RequestError> {
-    if let Ok(zone) = fs::read_to_string(state.file("zone")) {
+    if let Ok(zone) = secret_file::read_to_string(state.file("zone")) {
         return Ok(zone);
     }
     let zone = api::node_label(node, label).map_err(|error| {

@@ -10,6 +10,7 @@ use squorum_admin_api::{NodeChange, NodeChanged};
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
 use squorum_client::transport::TIMEOUT;
+use squorum_encryption::secret_file;
 
 use super::membership::addable;
 use super::pods::Pods;
@@ -49,7 +50,7 @@ impl PodState {
 
     pub(super) fn check_started(&self) -> Result<(), RequestError> {
         let file = self.file(PROGRESS);
-        match fs::read_to_string(&file) {
+        match secret_file::read_to_string(&file) {
             Ok(progress) if progress == STARTED => Ok(()),
             Ok(progress) => Err(RequestError::Other(progress)),
             Err(error) => Err(RequestError::Other(format!(

@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use squorum_admin_api::parse_node_id;
+use squorum_encryption::secret_file;
 
 const MARKER: &str = "removed";
 const DRAINED: &str = "drained\n";
@@ -22,13 +23,13 @@ pub fn record_removal(data_directory: &Path, is_drained: bool) -> io::Result<()>
 /// Any other directory may hold the only copy of a shard, so it is kept and its new path is returned.
 pub(super) fn reset_if_removed(data_directory: &Path) -> io::Result<Option<PathBuf>> {
     let drained = data_directory.with_extension("drained");
-    let kept = match fs::read_to_string(data_directory.join(MARKER)) {
+    let kept = match secret_file::read_to_string(data_directory.join(MARKER)) {
         Ok(marker) if marker == DRAINED => {
             rename(data_directory, &drained)?;
             None
         }
         Ok(_) => {
-            let node = fs::read_to_string(data_directory.join("node-id"))?;
+            let node = secret_file::read_to_string(data_directory.join("node-id"))?;
             let node = parse_node_id(node.trim()).map_err(io::Error::other)?;
             let kept = data_directory.with_extension(format!("removed-{node}"));
             // The ballast only reserves space, and the new node creates its own.

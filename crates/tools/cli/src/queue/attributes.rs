@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use squorum_client::output::{Output, complain, count, json_pretty, render};
 use squorum_client::{RequestError, table};
+use squorum_types::parse_cost;
 
 use crate::connection::Connection;
 use crate::input::{file_or_stdin, parse_pair};
@@ -119,6 +120,8 @@ pub(super) fn policy(
     let queue = arguments.queue.resolve(connection)?;
     if let Some(file) = &arguments.set {
         let text = file_or_stdin(file)?;
+        let cost = parse_cost::check(text.as_bytes(), parse_cost::SETTINGS_BYTES_MAX);
+        cost.map_err(|error| RequestError::Other(error.to_string()))?;
         let policy: Value = serde_json::from_str(&text).map_err(|error| {
             RequestError::Other(format!("the policy is not valid JSON: {error}"))
         })?;

@@ -1,4 +1,4 @@
-//! Builds the policy for the `--allow` and `--queue` options of `squorum user add`.
+//! Builds the policies for the options of `squorum user add`.
 
 use std::str::FromStr;
 
@@ -60,6 +60,35 @@ impl FromStr for QueuePattern {
             false => Err(GrantError::Pattern),
         }
     }
+}
+
+/// Builds a policy that allows every action that changes nothing and returns no message.
+pub(super) fn on_call_policy(reads_messages: bool) -> Value {
+    let mut actions = vec![
+        "squorum:GetStatus",
+        "squorum:GetMetrics",
+        "squorum:ExplainPolicy",
+    ];
+    actions.extend(reads_messages.then_some("squorum:PeekMessages"));
+    actions.extend([
+        "sqs:Get*",
+        "sqs:List*",
+        "sns:Get*",
+        "sns:List*",
+        "lambda:Get*",
+        "lambda:List*",
+    ]);
+    actions.extend(["iam:Get*", "iam:List*", "iam:Simulate*"]);
+    allow_everywhere("OnCall", &actions)
+}
+
+pub(super) fn backup_policy() -> Value {
+    allow_everywhere("Backup", &["squorum:Backup"])
+}
+
+fn allow_everywhere(sid: &str, actions: &[&str]) -> Value {
+    let statement = json!({"Sid": sid, "Effect": "Allow", "Action": actions, "Resource": "*"});
+    json!({"Version": "2012-10-17", "Statement": [statement]})
 }
 
 /// Builds a policy that allows the given actions on the queues that match `pattern`. Unless the

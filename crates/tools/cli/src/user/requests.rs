@@ -1,8 +1,8 @@
 //! The IAM requests of `squorum user`, and the errors of its subcommands.
 
-use squorum_client::aws::{Element, Service};
+use squorum_client::aws::{Client, Element, Service};
 use squorum_client::credentials::{CredentialsError, Signer};
-use squorum_client::transport::TlsArguments;
+use squorum_client::transport::{TlsArguments, while_throttled};
 use squorum_client::{Address, RequestError};
 use thiserror::Error;
 
@@ -76,14 +76,15 @@ impl Iam {
         action: &str,
         parameters: &[(&str, &str)],
     ) -> Result<Element, IamError> {
-        let result = call_node(
-            &self.address,
-            "/",
-            &self.tls,
-            self.signer.clone(),
-            async |client| client.query(Service::Iam, action, parameters).await,
-        );
-        Ok(result.map_err(|error| error.at(&self.address))?)
+        let call = || {
+            let query =
+                async |client: &Client| client.query(Service::Iam, action, parameters).await;
+            let result = call_node(&self.address, "/", &self.tls, self.signer.clone(), query);
+            result.map_err(|error| IamError::from(error.at(&self.address)))
+        };
+        while_throttled(call, |result| {
+            result.as_ref().is_err_and(|it| it.has_code("Throttling"))
+        })
     }
 
     /// Calls a paginated action and returns all items. `name` is the response field that contains

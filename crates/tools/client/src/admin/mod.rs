@@ -18,7 +18,9 @@ use thiserror::Error;
 use self::owner::local_owner_token;
 pub use self::owner::read_owner_token;
 use crate::credentials::{CredentialsError, Signer, configured_endpoint, endpoint_address, sign};
-use crate::transport::{CONNECTION_HEADING, NodeResponse, TIMEOUT, TlsArguments, exchange};
+use crate::transport::{
+    CONNECTION_HEADING, NodeResponse, TIMEOUT, TlsArguments, exchange, while_throttled,
+};
 use crate::{Address, RequestError};
 
 const PORT_DEFAULT: u16 = 9325;
@@ -220,7 +222,10 @@ impl AdminClient {
             });
             request = self.authenticate(request, signer.as_ref())?;
         }
-        let response = exchange(address, &self.tls, request, timeout)?;
+        let response = while_throttled(
+            || exchange(address, &self.tls, request.clone(), timeout),
+            |result| result.as_ref().is_ok_and(|it| it.status == 429),
+        )?;
         // Only check 4xx responses, because a proxy for the admin port may add the same header.
         if response.has_request_id && (400..500).contains(&response.status) {
             return Err(RequestError::NotAdminPort(address.clone()));

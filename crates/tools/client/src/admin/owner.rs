@@ -3,12 +3,14 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
+use squorum_encryption::secret_file;
+
 const FILE: &str = "owner-token";
 
 /// Reads the owner token from a node's data directory. The error is a message for the user.
 pub fn read_owner_token(data_directory: &Path) -> Result<String, String> {
     let file = data_directory.join(FILE);
-    match std::fs::read_to_string(&file) {
+    match secret_file::read_to_string(&file) {
         Ok(token) => Ok(token.trim().to_owned()),
         Err(error) if error.kind() == ErrorKind::NotFound => Err(format!(
             "{} does not exist; set --data-dir to the data directory of a running node",

@@ -25,12 +25,15 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
+use squorum_types::parse_cost;
 use squorum_types::printable::line;
 
 pub use self::write::{to_json, to_toml};
 use crate::model::Resources;
 
 const FILE_BYTES_MAX: u64 = 32 << 20;
+/// The memory that parsing may take, which is enough for about 50,000 queues.
+const PARSED_BYTES_MAX: usize = 256 << 20;
 const MISTAKES_SHOWN: usize = 20;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -109,6 +112,10 @@ fn parse(name: &str, bytes: &[u8]) -> Result<Resources, Vec<Mistake>> {
         .any(|suffix| name.to_ascii_lowercase().ends_with(suffix))
     {
         let message = "YAML is not supported; write the file in TOML or JSON".to_owned();
+        return Err(vec![Mistake { line: 1, message }]);
+    }
+    if let Err(error) = parse_cost::check(text.as_bytes(), PARSED_BYTES_MAX) {
+        let message = format!("{error}; divide the resources between several files");
         return Err(vec![Mistake { line: 1, message }]);
     }
     let is_json =

@@ -121,17 +121,21 @@ pub(super) async fn send_token(
         topic.signature_version(),
     );
     let (topic_arn, base_url) = (topic.arn.to_string(), context.base_url.to_owned());
-    let document = context.sns.signing.sign(context.service, move |signer| {
-        Confirmation {
-            kind,
-            id,
-            topic_arn: &topic_arn,
-            token: &token,
-            base_url: &base_url,
-            at,
-        }
-        .document(signer, version)
-    });
+    let document =
+        context
+            .sns
+            .signing
+            .sign(context.service, context.caller.claimant(), move |signer| {
+                Confirmation {
+                    kind,
+                    id,
+                    topic_arn: &topic_arn,
+                    token: &token,
+                    base_url: &base_url,
+                    at,
+                }
+                .document(signer, version)
+            });
     let document = document.await?;
     let fifo_id = if queue.name.is_fifo() {
         id.to_string()

@@ -40,11 +40,13 @@ pub(super) async fn handle(
         return Err(ApiError::TooManyElements { parameter });
     }
     let attempt_id = attempt_id(request.receive_request_attempt_id, queue)?;
+    let interrupt = (context.call.request.connection).map(|it| it.interrupt().clone());
     let receive = ReceiveRequest {
         messages_max,
         visibility_timeout_seconds,
         wait_time_seconds,
         attempt_id: attempt_id.clone(),
+        interrupt: interrupt.unwrap_or_default(),
     };
     let started_at = Instant::now();
     let delivery = context

@@ -102,6 +102,7 @@ pub(super) fn poll(messages_max: usize, wait_seconds: u32, hidden_seconds: u32) 
         visibility_timeout_seconds: Some(hidden_seconds),
         wait_time_seconds: Some(wait_seconds),
         attempt_id: String::new(),
+        interrupt: squorum_types::Interrupt::default(),
     }
 }
 

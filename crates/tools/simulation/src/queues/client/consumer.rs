@@ -92,6 +92,7 @@ impl Consumer {
                 false => Some(random.below(WAIT_SECONDS_MAX + 1) as u32),
             },
             attempt_id: String::new(),
+            interrupt: squorum_types::Interrupt::default(),
         };
         let is_disconnected = !is_healed && random.once_in(30);
         let attempt_id = match has_attempt_id && !is_disconnected && self.client.is_fifo(queue) {

@@ -33,6 +33,7 @@ pub(super) async fn check(mut consumer: Client, mut producer: Client) {
             visibility_timeout_seconds: None,
             wait_time_seconds: Some(WAIT_SECONDS),
             attempt_id: String::new(),
+            interrupt: squorum_types::Interrupt::default(),
         },
         is_disconnected: false,
         respond,

@@ -175,6 +175,7 @@ impl Pusher {
                 visibility_timeout_seconds: None,
                 wait_time_seconds: Some(0),
                 attempt_id: String::new(),
+                interrupt: squorum_types::Interrupt::default(),
             },
             is_disconnected: false,
             respond,

@@ -180,6 +180,7 @@ fn poll() -> ReceiveRequest {
         visibility_timeout_seconds: None,
         wait_time_seconds: Some(20),
         attempt_id: String::new(),
+        interrupt: squorum_types::Interrupt::default(),
     }
 }
 

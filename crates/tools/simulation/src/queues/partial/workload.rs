@@ -351,6 +351,7 @@ fn short_poll(visibility_timeout_seconds: Option<u32>) -> ReceiveRequest {
         visibility_timeout_seconds,
         wait_time_seconds: Some(0),
         attempt_id: String::new(),
+        interrupt: squorum_types::Interrupt::default(),
     }
 }
 

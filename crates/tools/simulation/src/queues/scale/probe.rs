@@ -100,6 +100,7 @@ impl Operator {
                 visibility_timeout_seconds: Some(0),
                 wait_time_seconds: Some(0),
                 attempt_id: String::new(),
+                interrupt: squorum_types::Interrupt::default(),
             },
             is_disconnected: false,
             respond,

@@ -196,6 +196,7 @@ impl Workload {
             visibility_timeout_seconds: Some(hidden_seconds),
             wait_time_seconds: Some(self.plan.wait_seconds),
             attempt_id: String::new(),
+            interrupt: squorum_types::Interrupt::default(),
         };
         self.poll(&self.queue.name, request).await
     }
@@ -206,6 +207,7 @@ impl Workload {
             visibility_timeout_seconds: None,
             wait_time_seconds: Some(0),
             attempt_id: String::new(),
+            interrupt: squorum_types::Interrupt::default(),
         };
         self.poll(queue, request).await.map(drop)
     }
