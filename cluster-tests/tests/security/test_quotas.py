@@ -329,7 +329,7 @@ def test_overrides_of_the_request_rate(start, tmp_path):
         return "".join(it.body.decode() for it in answers if it.status != 200)
 
     for rate, key in enumerate((root_of(OTHER_ACCOUNTS[0]), keys["plain"], keys["Slow"], session)):
-        wait_for(lambda rate=rate, key=key: f"allows {rate + 1} request" in rejections(key))
+        wait_for(lambda rate=rate, key=key: f"limits this caller to {rate + 1} per" in rejections(key))
     assert rejections(keys["free"]) == ""
 
 
@@ -377,7 +377,7 @@ def test_usage_is_reported_and_a_finding_appears_at_90_percent(start):
     last = new_queue(node, "last", account)
     (finding,) = nearly_full(node)
     assert finding["severity"] == "info"
-    assert f"account {account} uses 9 of 10 queues" in str(finding)
+    assert f"account {account} uses 90% of a quota: 9 of 10 queues" in str(finding)
     assert node.status()["health"] == "healthy"
 
     def reported(limit: str, subject: str = account) -> list[float]:
