@@ -329,7 +329,9 @@ def test_overrides_of_the_request_rate(start, tmp_path):
         return "".join(it.body.decode() for it in answers if it.status != 200)
 
     for rate, key in enumerate((root_of(OTHER_ACCOUNTS[0]), keys["plain"], keys["Slow"], session)):
-        wait_for(lambda rate=rate, key=key: f"limits this caller to {rate + 1} per" in rejections(key))
+        wait_for(
+            lambda rate=rate, key=key: f"limits this caller to {rate + 1} per" in rejections(key)
+        )
     assert rejections(keys["free"]) == ""
 
 

@@ -7,7 +7,7 @@ use super::ServiceError;
 use crate::{AccountId, Caller, QueueName, Region};
 use async_trait::async_trait;
 
-/// The value of one quota for everybody, and its exceptions. `None` means unlimited.
+/// The default value of one quota, and its exceptions. `None` means unlimited.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Quota {
     pub default: Option<u64>,
@@ -24,7 +24,7 @@ impl Quota {
             .unwrap_or(&self.default)
     }
 
-    /// Returns `true` if the quota limits anybody.
+    /// Returns `true` if the quota limits any subject.
     pub fn is_set(&self) -> bool {
         self.default.is_some() || self.overrides.values().any(Option::is_some)
     }
@@ -55,7 +55,7 @@ impl QuotaKind {
     }
 }
 
-/// How much of one quota an account, a user, a role or a client address uses.
+/// The usage of one quota by an account, a user, a role or a client address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QuotaUsage {
     pub kind: QuotaKind,
