@@ -21,8 +21,7 @@ use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
 use squorum_meta::command::ChangeRecords;
-use squorum_records::ChangeError;
-use squorum_store::View;
+use squorum_store::{StoreError, View};
 use squorum_types::service::{
     MoveTask, QueueInfo, Quota, QuotaError, QuotaKind, QuotaUsage, ResourceKind, ServiceError,
 };
@@ -34,7 +33,6 @@ pub(crate) use self::metadata::{MetadataReservation, MetadataUsage};
 pub(crate) use self::meter::Meter;
 pub(crate) use self::refresh::REJECT_AGE_MAX;
 pub(crate) use self::stored_bytes::{Reservation, StoredBytes};
-use crate::records::read_error;
 
 /// Maximum number of accounts that are reported for each quota.
 const OBSERVED_MAX: usize = 1_000;
@@ -112,14 +110,13 @@ impl AccountQuotas {
         &self,
         meta: &impl View,
         change: &ChangeRecords,
-    ) -> Result<Vec<MetadataReservation>, ChangeError> {
-        let mut reservations = Vec::new();
-        if self.options.metadata_bytes.is_set() {
-            for (account, growth) in metadata::growth(meta, change).map_err(read_error)? {
-                reservations.extend(self.reserve_metadata(&account, growth.bytes)?);
-            }
+    ) -> Result<Result<Vec<MetadataReservation>, QuotaError>, StoreError> {
+        if !self.options.metadata_bytes.is_set() {
+            return Ok(Ok(Vec::new()));
         }
-        Ok(reservations)
+        let growth = metadata::growth(meta, change)?.into_iter();
+        let reserved = growth.map(|(account, it)| self.reserve_metadata(&account, it.bytes));
+        Ok(reserved.filter_map(Result::transpose).collect())
     }
 
     /// Reserves space for messages that are about to be sent to an account's queues.

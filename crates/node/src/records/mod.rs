@@ -149,7 +149,8 @@ impl RecordStore {
     /// Proposes a change and waits until the local replica has applied it.
     async fn change_records(&self, change: Change) -> Result<(), ChangeError> {
         let change = self.to_stored(change)?;
-        let _reservations = self.quotas.reserve_records(&self.store, &change)?;
+        let reserved = self.quotas.reserve_records(&self.store, &change);
+        let _reservations = reserved.map_err(read_error)??;
         let command = Command::ChangeRecords(Box::new(change));
         match self.meta.propose(&command).await.map_err(record_error)? {
             Outcome::Records(RecordsOutcome::Changed { .. }) => Ok(()),
