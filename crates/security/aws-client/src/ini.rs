@@ -37,7 +37,7 @@ pub enum IniError {
     NoSection(usize),
     #[error("line {0} contains NUL bytes; was UTF-16 text appended to the file?")]
     MixedEncodings(usize),
-    #[error("the file is too large: it has too many sections and settings")]
+    #[error("the file is too large, or has too many sections and settings")]
     TooLarge,
 }
 

@@ -112,6 +112,10 @@ fn read(name: &str, default: &str) -> Result<Vec<Section>, ProfilesError> {
         Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
             Ok(Vec::new())
         }
+        Err(error) if error.kind() == ErrorKind::FileTooLarge => {
+            let error = IniError::TooLarge;
+            Err(ProfilesError::Syntax { path, error })
+        }
         Err(error) => Err(ProfilesError::Read { path, error }),
     }
 }
