@@ -10,7 +10,7 @@ const PRINCIPAL_FACTOR: usize = 9;
 /// principals of its account.
 const ACCOUNT_FACTOR: usize = 19;
 
-/// What each claimant holds and waits for. `W` is the means by which a waiter is woken.
+/// The amounts that each claimant holds and waits for. `W` is the means of waking a waiter.
 #[derive(Debug)]
 pub(crate) struct Holdings<W> {
     free: usize,
@@ -28,7 +28,7 @@ pub(crate) struct Holdings<W> {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Holding {
     amount: usize,
-    /// When the holder arrived or `amount` last changed. Holders of equal amounts take turns.
+    /// The time of the holder's arrival or of the last change. Holders of equal amounts take turns.
     changed_at: u64,
     /// The number of queued requests and memberships, which keep the holder known.
     claims: usize,
@@ -46,7 +46,7 @@ impl<W> Holdings<W> {
         }
     }
 
-    /// Takes `amount` if that is possible at once and nobody is waiting.
+    /// Takes `amount` if that is possible at once and no request is waiting.
     pub(crate) fn try_take(&mut self, claimant: Claimant, amount: usize) -> bool {
         let is_allowed = self.waiters.is_empty()
             && amount <= self.free
