@@ -37,18 +37,23 @@ export const admin = {
   problems: (limit: number, signal: Signal) => get<api.ProblemList>("/problems", { limit }, signal),
   history: (signal: Signal) => get<api.History>("/history", {}, signal),
   functions: (signal: Signal) => get<api.FunctionList>("/functions", {}, signal),
+  functionHistory: (name: string, signal: Signal) =>
+    get<api.OutcomeHistory>(`/functions/${encodeURIComponent(name)}/history`, {}, signal),
   queues: (query: Query, signal: Signal) => get<api.QueueList>("/queues", query, signal),
   queue: ofQueue<api.QueueSummary>(""),
   queueHistory: ofQueue<api.History>("/history"),
   clients: ofQueue<api.QueueClients>("/clients"),
   links: ofQueue<api.QueueLinks>("/links"),
   groups: ofQueue<api.GroupsPage>("/groups"),
+  causes: ofQueue<api.CausesPage>("/causes"),
   messages: ofQueue<api.MessagesPage>("/messages"),
   act: (queue: Resource, action: MessageAction, selection: object) =>
     post<api.MessageResults>(`${pathOf("queues", queue)}/messages/${action}`, queue, selection),
   topics: (after: string | null, signal: Signal) => get<api.TopicList>("/topics", { after }, signal),
   topic: (topic: Resource, signal: Signal) =>
     get<api.TopicDetails>(pathOf("topics", topic), { region: topic.region }, signal),
+  topicHistory: (topic: Resource, signal: Signal) =>
+    get<api.OutcomeHistory>(`${pathOf("topics", topic)}/history`, { region: topic.region }, signal),
   match: (topic: Resource, message: string, attributes: Record<string, api.MessageAttribute>) =>
     post<api.TopicMatches>(`${pathOf("topics", topic)}/match`, topic, { message, attributes }),
 };

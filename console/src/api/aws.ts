@@ -1,4 +1,4 @@
-// Calls to the SQS, SNS and STS APIs through `POST /aws`.
+// Calls to the SQS, SNS, STS and Lambda APIs through the admin port.
 import type { Resource, Scope } from "../lib/resource";
 import { ApiError } from "./errors";
 import { exchange, plainError } from "./http";
@@ -29,6 +29,23 @@ export async function sqs<T = unknown>(scope: Scope, action: string, input: obje
 /** Calls an SQS action that takes a `QueueUrl`. */
 export function onQueue<T = unknown>(queue: Resource, action: string, input: object = {}): Promise<T> {
   return sqs(queue, action, { QueueUrl: `${location.origin}/${queue.account}/${queue.name}`, ...input });
+}
+
+/** Calls Lambda's `UpdateEventSourceMapping`. */
+export async function updateMapping(scope: Scope, uuid: string, input: object): Promise<void> {
+  const reply = await exchange({
+    method: "PUT",
+    path: `/2015-03-31/event-source-mappings/${encodeURIComponent(uuid)}`,
+    service: "lambda",
+    region: scope.region,
+    credentials: credentialsFor(scope),
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify(input),
+  });
+  if (reply.status < 300) return;
+  if (!reply.text.startsWith("{")) throw plainError(reply);
+  const error = JSON.parse(reply.text);
+  throw new ApiError(reply.status, error.message ?? error.Message ?? reply.text);
 }
 
 export function textOf(parent: ParentNode, tag: string): string {

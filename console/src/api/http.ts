@@ -4,7 +4,7 @@ import { now, observeDate } from "./clock";
 import { ApiError } from "./errors";
 import { type Credentials, encodeQuery, type Query, sign } from "./sigv4";
 
-const DEADLINES_MS = { GET: 8000, POST: 20_000 };
+const DEADLINES_MS = { GET: 8000, POST: 20_000, PUT: 20_000 };
 
 /** Counts the responses with status 401 or 403, each of which can mean that the session has ended. */
 export const denials = new Store(0);
@@ -15,7 +15,8 @@ export interface Call {
   path: string;
   query?: Query;
   headers?: Record<string, string>;
-  /** The request is a POST if it has a body. */
+  /** By default, a request with a body is a POST, and any other is a GET. */
+  method?: keyof typeof DEADLINES_MS;
   body?: string;
   credentials?: Credentials | null;
   service?: string;
@@ -30,7 +31,7 @@ export interface Reply {
 
 export async function exchange(call: Call): Promise<Reply> {
   const { path, body, credentials, service = "squorum", region = "us-east-1" } = call;
-  const method = body === undefined ? "GET" : "POST";
+  const method = call.method ?? (body === undefined ? "GET" : "POST");
   const query = encodeQuery(call.query ?? {});
   const request = { method, host: location.host, path, query, headers: call.headers ?? {}, service, region };
   const deadline = AbortSignal.timeout(DEADLINES_MS[method]);

@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
-import { clock, NONE } from "../lib/format";
+import { clock, NONE, zone } from "../lib/format";
 import { useStore } from "../lib/store";
 import { theme } from "../lib/theme";
 import { chartOptions, HEIGHT } from "./options";
@@ -8,13 +8,17 @@ import { chartOptions, HEIGHT } from "./options";
 export interface ChartProps {
   title: string;
   times: number[];
-  series: [label: string, values: (number | null)[]][];
+  /** `color` is a class that replaces the default color of the series. */
+  series: [label: string, values: (number | null)[], color?: string][];
   format: (value: number) => string;
   tick: (value: number) => string;
   steps?: number[];
 }
 
-/** A line chart whose legend shows the latest values, or those under the pointer. */
+/**
+ * A line chart whose legend shows the values under the pointer. It shows no current values, because its
+ * last sample would contradict the page's figures, which are newer and cover a whole minute.
+ */
 export function Chart({ title, times, series, format, tick, steps }: ChartProps) {
   const frame = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
@@ -51,18 +55,20 @@ export function Chart({ title, times, series, format, tick, steps }: ChartProps)
   // The times are replaced together with the values.
   useEffect(() => plot.current?.setData(data), [times]);
 
-  const index = hovered ?? times.length - 1;
+  const show = (value?: number | null) => (value == null ? NONE : format(value));
   return (
     <div class="chart">
       <ul class="legend">
-        {series.map(([label, values], position) => (
+        {series.map(([label, values, color], position) => (
           <li key={label}>
-            <span class={`swatch series-${position}`} />
-            {label} <b>{values[index] == null ? NONE : format(values[index])}</b>
+            <span class={`swatch ${color ?? `series-${position}`}`} />
+            {label} {hovered !== null && <b>{show(values[hovered])}</b>}
           </li>
         ))}
       </ul>
-      {hovered !== null && <span class="chart-time">{clock(times[index] ?? 0)}</span>}
+      <span class="chart-time">
+        {hovered === null ? zone(times.at(-1) ?? 0) : clock(times[hovered] ?? 0)}
+      </span>
       <div class="plot" ref={frame} role="img" aria-label={`Chart: ${title}`} />
     </div>
   );

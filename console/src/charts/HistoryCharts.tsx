@@ -1,10 +1,7 @@
-import { useMemo } from "preact/hooks";
 import type { History } from "../api/types";
 import { compact, count, duration, rate } from "../lib/format";
 import type { Polled } from "../lib/poll";
-import { Loaded, Panel } from "../ui/Panel";
-import { Empty } from "../ui/parts";
-import { Chart, type ChartProps } from "./Chart";
+import { type ChartData, ChartPanels, sampleTimes } from "./ChartPanels";
 
 const WHOLE_STEPS = Array.from({ length: 10 }, (_, power) =>
   [1, 2, 5].map((step) => step * 10 ** power),
@@ -14,8 +11,8 @@ const AGE_STEPS = [
 ];
 const TITLES = ["Depth", "Messages per second", "Age of the oldest message"];
 
-function charts(history: History): Omit<ChartProps, "title">[] {
-  const times = history.visible.map((_, index) => history.start_ms + index * history.step_seconds * 1000);
+function charts(history: History): ChartData[] {
+  const times = sampleTimes(history, history.visible.length);
   const perSecond = (values: (number | null)[]) =>
     values.map((value) => (value === null ? null : value / history.step_seconds));
   return [
@@ -51,27 +48,5 @@ function charts(history: History): Omit<ChartProps, "title">[] {
 }
 
 export function HistoryCharts({ source, hasAge }: { source: Polled<History>; hasAge?: boolean }) {
-  const all = useMemo(() => (source.data ? charts(source.data) : []), [source.data]);
-  return (
-    <div class="columns">
-      {TITLES.slice(0, hasAge ? 3 : 2).map((title, index) => {
-        const chart = all[index];
-        return (
-          <Panel key={title} title={title} source={source}>
-            <Loaded source={source}>
-              {() =>
-                chart && chart.times.length > 1 ? (
-                  <Chart title={title} {...chart} />
-                ) : (
-                  <Empty icon="info" title="No history yet">
-                    The chart appears after the first two samples.
-                  </Empty>
-                )
-              }
-            </Loaded>
-          </Panel>
-        );
-      })}
-    </div>
-  );
+  return <ChartPanels source={source} titles={TITLES.slice(0, hasAge ? 3 : 2)} charts={charts} />;
 }

@@ -1,5 +1,5 @@
 import uPlot from "uplot";
-import { clock } from "../lib/format";
+import { timeOfDay } from "../lib/format";
 
 export interface Look {
   colors: string[];
@@ -21,7 +21,7 @@ const TIME_STEPS = [10, 30, 60, 120, 300, 600, 900, 1800].map((seconds) => secon
 const timeLabels: uPlot.Axis.DynamicValues = (plot, ticks, _axis, _space, step) => {
   const width = plot.bbox.width / uPlot.pxRatio;
   return ticks.map((ms) =>
-    plot.valToPos(ms, "x") > width - 10 ? "" : clock(ms).slice(0, step < 60_000 ? 8 : 5),
+    plot.valToPos(ms, "x") > width - 10 ? "" : timeOfDay(ms).slice(0, step < 60_000 ? 8 : 5),
   );
 };
 

@@ -1,12 +1,23 @@
 const WHOLE = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
 const COMPACT = new Intl.NumberFormat("en-US", { notation: "compact", maximumSignificantDigits: 3 });
 const SMALL = new Intl.NumberFormat("en-US", { maximumFractionDigits: 2 });
+const ZONE = new Intl.DateTimeFormat("en-US", { timeZoneName: "short" });
 export const NONE = "–";
 
 export const count = (value: number) => WHOLE.format(value);
 export const compact = (value: number) => COMPACT.format(value);
 export const rate = (value: number) =>
   value < 10 ? SMALL.format(Number(value.toPrecision(2))) : count(value);
+
+/** Every rate is shown per second, although the node counts the messages of the last minute. */
+export const perSecond = (lastMinute: number | undefined) =>
+  lastMinute === undefined ? NONE : rate(lastMinute / 60);
+
+export function percent(part: number, whole: number): string {
+  const share = whole ? (100 * part) / whole : 0;
+  if (share > 0 && share < 1) return "<1%";
+  return share > 99 && share < 100 ? ">99%" : `${Math.round(share)}%`;
+}
 
 export function plural(value: number, noun: string, nouns = `${noun}s`): string {
   return `${count(value)} ${value === 1 ? noun : nouns}`;
@@ -33,15 +44,27 @@ export function bytes(value: number): string {
 
 const two = (value: number) => String(value).padStart(2, "0");
 
-/** Formats the local time of day. */
-export function clock(ms: number): string {
+/** Returns the name of the browser's time zone at that time, such as "UTC", "PST" or "GMT+1". */
+export function zone(ms: number): string {
+  return ZONE.formatToParts(ms).find(({ type }) => type === "timeZoneName")?.value ?? "";
+}
+
+/** Formats the local time of day without its zone, for an axis that names the zone once. */
+export function timeOfDay(ms: number): string {
   const date = new Date(ms);
   return [date.getHours(), date.getMinutes(), date.getSeconds()].map(two).join(":");
 }
 
+export const clock = (ms: number) => `${timeOfDay(ms)} ${zone(ms)}`;
+
 export function dateTime(ms: number): string {
   const date = new Date(ms);
   return `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())} ${clock(ms)}`;
+}
+
+/** Omits the date of a time that is within twelve hours of the present. */
+export function nearTime(ms: number, nowMs: number): string {
+  return Math.abs(nowMs - ms) < 12 * 3_600_000 ? clock(ms) : dateTime(ms);
 }
 
 export function capitalize(text: string): string {

@@ -16,6 +16,11 @@ export function parseArn(arn: string): Resource & { service: string } {
   return { service, region, account, name };
 }
 
+/** Returns the name in a function's ARN, without its qualifier. */
+export function functionName(arn: string): string {
+  return arn.split(":")[6] ?? arn;
+}
+
 /** The prefixes of the regions outside the `aws` partition, as in `Region::partition` on the node. */
 const PARTITIONS = Object.entries({
   "cn-": "aws-cn",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { href, parseRoute, queueHref, topicHref } from "./routes";
+import { functionHref, href, parseRoute, queueHref, topicHref } from "./routes";
 
 const resource = { account: "000000000000", region: "eu-west-1", name: "orders.fifo" };
 
@@ -18,6 +18,7 @@ test("links parse back to their routes", () => {
   });
   assert.deepEqual(parseRoute(queueHref(resource)), { page: "queue", resource, tab: "overview", params: {} });
   assert.deepEqual(parseRoute(topicHref(resource)), { page: "topic", resource, params: {} });
+  assert.deepEqual(parseRoute(functionHref("resize")), { page: "function", name: "resize", params: {} });
 });
 
 test("empty parameters are omitted", () => {
@@ -28,6 +29,7 @@ test("a malformed route is not found", () => {
   const queues = "#/queues/000000000000/us-east-1";
   for (const fragment of [
     "#/nothing",
+    "#/functions/..",
     "#/queues/1/us-east-1/a",
     queues,
     `${queues}/..`,

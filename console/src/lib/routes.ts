@@ -2,7 +2,7 @@
 import type { Resource } from "./resource";
 
 export type Params = Record<string, string | undefined>;
-const QUEUE_TABS = ["overview", "messages", "groups", "settings"] as const;
+const QUEUE_TABS = ["overview", "causes", "messages", "groups", "settings"] as const;
 export type QueueTab = (typeof QUEUE_TABS)[number];
 const LISTS = ["queues", "topics", "functions", "cluster", "sign-in"] as const;
 
@@ -10,6 +10,7 @@ export type Route = { params: Params } & (
   | { page: "overview" | "not-found" | (typeof LISTS)[number] }
   | { page: "queue"; resource: Resource; tab: QueueTab }
   | { page: "topic"; resource: Resource }
+  | { page: "function"; name: string }
 );
 
 export function parseRoute(fragment: string): Route {
@@ -21,6 +22,8 @@ export function parseRoute(fragment: string): Route {
   const list = LISTS.find((page) => page === first);
   if (list && parts.length === 1) return { page: list, params };
   // These parts become a request's path, so a link must not be able to smuggle in "..".
+  if (first === "functions" && parts.length === 2 && /^[\w-]+$/.test(parts[1] ?? ""))
+    return { page: "function", name: parts[1] ?? "", params };
   if (/^\d{12}$/.test(account) && /^[\w-]+$/.test(region) && /^[\w-][\w.-]*$/.test(name)) {
     const resource = { account, region, name };
     const tab = QUEUE_TABS.find((tab) => tab === last);
@@ -46,4 +49,8 @@ export function queueHref(
 
 export function topicHref({ account, region, name }: Resource): string {
   return href(`topics/${account}/${region}/${name}`);
+}
+
+export function functionHref(name: string): string {
+  return href(`functions/${name}`);
 }

@@ -8,6 +8,7 @@ import { arnOf } from "../lib/resource";
 import type { Route } from "../lib/routes";
 import { useStore } from "../lib/store";
 import { ClusterPage } from "../pages/cluster/ClusterPage";
+import { FunctionPage } from "../pages/functions/FunctionPage";
 import { FunctionsPage } from "../pages/functions/FunctionsPage";
 import { OverviewPage } from "../pages/overview/OverviewPage";
 import { QueuePage } from "../pages/queue/QueuePage";
@@ -45,6 +46,8 @@ function Page({ current, status }: { current: Route; status: Polled<ClusterStatu
       return <TopicPage topic={current.resource} />;
     case "functions":
       return <FunctionsPage params={current.params} />;
+    case "function":
+      return <FunctionPage name={current.name} />;
     case "cluster":
       return <ClusterPage status={status} />;
     case "not-found":
@@ -61,11 +64,16 @@ function Page({ current, status }: { current: Route; status: Polled<ClusterStatu
   }
 }
 
+function subjectOf(current: Route): string {
+  if ("resource" in current) return arnOf("sqs", current.resource);
+  return "name" in current ? current.name : "";
+}
+
 export function Shell({ session }: { session: Session }) {
   const current = useStore(route);
   const showsStatus = current.page === "overview" || current.page === "cluster";
   const status = usePoll(admin.status, showsStatus ? FAST_MS : SLOW_MS, String(showsStatus));
-  const pageKey = current.page + ("resource" in current ? arnOf("sqs", current.resource) : "");
+  const pageKey = current.page + subjectOf(current);
   useKeyboard(pageKey);
   // A dialog belongs to the page that opened it.
   useLayoutEffect(() => closeDialog, [pageKey]);

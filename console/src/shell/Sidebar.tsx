@@ -2,7 +2,7 @@ import { admin } from "../api/admin";
 import { login } from "../api/login";
 import { signOut } from "../api/session";
 import type { ClusterStatus, Session } from "../api/types";
-import { capitalize, count } from "../lib/format";
+import { count } from "../lib/format";
 import { type Polled, SLOW_MS, usePoll } from "../lib/poll";
 import type { Route } from "../lib/routes";
 import { useStore } from "../lib/store";
@@ -17,7 +17,7 @@ const LINKS: [label: string, href: string, icon: IconName, pages: Route["page"][
   ["Overview", "#/", "overview", ["overview"]],
   ["Queues", "#/queues", "queue", ["queues", "queue"]],
   ["Topics", "#/topics", "topic", ["topics", "topic"]],
-  ["Functions", "#/functions", "function", ["functions"]],
+  ["Functions", "#/functions", "function", ["functions", "function"]],
   ["Cluster", "#/cluster", "cluster", ["cluster"]],
 ];
 
@@ -90,7 +90,7 @@ export function Sidebar({
       </nav>
       {page !== "overview" && <Totals />}
       <div class="node">
-        {health && <span class={`state ${HEALTH_TONES[health]}`}>{capitalize(health)}</span>}
+        {health && <span class={`state ${HEALTH_TONES[health]}`}>Cluster {health}</span>}
         <small>
           <Text value={session.node_name ?? ""} /> · {session.version}
         </small>

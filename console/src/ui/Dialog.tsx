@@ -1,12 +1,13 @@
 // Modal dialogs. They are rendered outside the page, so one survives when the row that opened it disappears.
 import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { toError } from "../api/errors";
+import { type ApiError, toError } from "../api/errors";
 import { sentence } from "../lib/format";
 import { refreshAll } from "../lib/poll";
 import { Store, useStore } from "../lib/store";
 import { Button } from "./Button";
 import { Field } from "./form";
+import { Failure, Skeleton } from "./Panel";
 import { Notice } from "./parts";
 import { Prose } from "./Text";
 
@@ -60,6 +61,18 @@ export function Dialog({ title, isWide, children }: Props) {
       <h2 id="dialog-title">{title}</h2>
       {children}
     </dialog>
+  );
+}
+
+/** The content of a dialog whose data has not arrived. */
+export function Pending({ error }: { error?: ApiError }) {
+  return (
+    <>
+      {error ? <Failure error={error} /> : <Skeleton />}
+      <div class="dialog-footer">
+        <Button onClick={closeDialog}>Cancel</Button>
+      </div>
+    </>
   );
 }
 

@@ -126,8 +126,8 @@ export function Segments<T extends string>({
   );
 }
 
-/** A search box that reports its text after a short pause in typing. The `/` key focuses it. */
-export function SearchBox({ label, value, onChange }: { label: string } & Bound<string>) {
+/** Returns the properties of an input that reports its text after a short pause in typing. */
+function useTyping({ value, onChange }: Bound<string>) {
   const [text, setText] = useState(value);
   const reported = useRef(value);
   const report = useRef(onChange);
@@ -144,6 +144,12 @@ export function SearchBox({ label, value, onChange }: { label: string } & Bound<
     }, 150);
     return () => clearTimeout(timer);
   }, [text]);
+  const onInput = (event: { currentTarget: { value: string } }) => setText(event.currentTarget.value);
+  return { value: text, onInput, spellcheck: false };
+}
+
+/** The main search of a page. The `/` key focuses it. */
+export function SearchBox({ label, ...bound }: { label: string } & Bound<string>) {
   return (
     <div class="search">
       <Icon name="search" />
@@ -152,11 +158,24 @@ export function SearchBox({ label, value, onChange }: { label: string } & Bound<
         aria-label={label}
         placeholder={label}
         aria-keyshortcuts="/"
-        spellcheck={false}
-        value={text}
-        onInput={(event) => setText(event.currentTarget.value)}
+        {...useTyping(bound)}
       />
       <kbd>/</kbd>
+    </div>
+  );
+}
+
+export function TagFilter(bound: Bound<string>) {
+  return (
+    <div class="search tag-filter">
+      <Icon name="tag" />
+      <input
+        type="text"
+        aria-label="Filter by tag"
+        placeholder="Tag, such as team=shop"
+        autocapitalize="off"
+        {...useTyping(bound)}
+      />
     </div>
   );
 }

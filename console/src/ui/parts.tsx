@@ -1,9 +1,9 @@
 // Small presentational elements that every page uses.
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
-import { count } from "../lib/format";
-import { parseArn, scopeLabel } from "../lib/resource";
-import { href, queueHref, topicHref } from "../lib/routes";
+import { count, NONE, perSecond } from "../lib/format";
+import { functionName, parseArn, scopeLabel } from "../lib/resource";
+import { functionHref, type QueueTab, queueHref, topicHref } from "../lib/routes";
 import { Icon, type IconName } from "./Icon";
 import { Text } from "./Text";
 
@@ -37,15 +37,21 @@ export function Count({ value }: { value: number }) {
   return <span class={value ? undefined : "zero"}>{count(value)}</span>;
 }
 
-export function Stats({ items }: { items: [label: string, value: string, unit?: string][] }) {
+export function Rate({ lastMinute }: { lastMinute?: number }) {
+  return <span class={lastMinute ? undefined : "zero"}>{perSecond(lastMinute)}</span>;
+}
+
+export type Stat = [label: string, value: string, unit?: string, tone?: Tone];
+
+export function Stats({ items }: { items: Stat[] }) {
   return (
     <dl class="stats">
-      {items.map(([label, value, unit]) => (
-        <div key={label}>
+      {items.map(([label, value, unit, tone]) => (
+        <div key={label} class={tone}>
           <dt>{label}</dt>
           <dd>
             {value}
-            {unit && <small>{unit}</small>}
+            {unit && value !== NONE && <small>{unit}</small>}
           </dd>
         </div>
       ))}
@@ -107,13 +113,13 @@ export function PageHeader({ title, parent, badges, detail, children }: HeaderPr
 }
 
 /** Links to the queue, topic or function that an ARN names. Anything else is shown as text. */
-export function ArnLink({ arn }: { arn: string }) {
+export function ArnLink({ arn, tab }: { arn: string; tab?: QueueTab }) {
   const resource = parseArn(arn);
   if (!/^arn:aws[a-z-]*:(sqs|sns|lambda):[\w:.$-]+$/.test(arn)) return <Text value={arn} />;
   if (resource.service === "lambda") {
     const name = arn.split(":").slice(6);
     return (
-      <a class="resource" href={href("functions", { search: name[0] })}>
+      <a class="resource" href={functionHref(functionName(arn))}>
         <Icon name="function" />
         {name.join(":")}
       </a>
@@ -122,7 +128,7 @@ export function ArnLink({ arn }: { arn: string }) {
   const isQueue = resource.service === "sqs";
   const scope = scopeLabel(resource);
   return (
-    <a class="resource" href={isQueue ? queueHref(resource) : topicHref(resource)}>
+    <a class="resource" href={isQueue ? queueHref(resource, tab) : topicHref(resource)}>
       <Icon name={isQueue ? "queue" : "topic"} />
       <span>
         {resource.name}

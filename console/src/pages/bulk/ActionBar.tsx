@@ -4,7 +4,7 @@ import { openDialog } from "../../ui/Dialog";
 import { isFiltered } from "../messages/filter";
 import { reloadMessages } from "../messages/useSearch";
 import { type BulkAction, BulkDialog } from "./BulkDialog";
-import { DeleteForm, ExportForm, exportMessages, RedriveForm, ReleaseForm } from "./forms";
+import { DELETE, ExportForm, exportMessages, REDRIVE, ReleaseForm } from "./forms";
 import { ResendForm } from "./ResendForm";
 import type { Target } from "./target";
 
@@ -40,11 +40,7 @@ export function ActionBar({ target, isUnapplied, canSelectAll, onSelectAll }: Pr
         </button>
       )}
       <div class="actions end">
-        <Button
-          icon="redrive"
-          disabled={disabled}
-          onClick={open({ title: "Redrive messages", Form: RedriveForm })}
-        >
+        <Button icon="redrive" disabled={disabled} onClick={open(REDRIVE)}>
           Redrive
         </Button>
         <Button
@@ -64,12 +60,7 @@ export function ActionBar({ target, isUnapplied, canSelectAll, onSelectAll }: Pr
         <Button icon="download" disabled={disabled} onClick={onExport}>
           Export
         </Button>
-        <Button
-          icon="trash"
-          kind="danger"
-          disabled={disabled}
-          onClick={open({ title: "Delete messages", Form: DeleteForm })}
-        >
+        <Button icon="trash" kind="danger" disabled={disabled} onClick={open(DELETE)}>
           Delete
         </Button>
         <Button icon="refresh" label="Refresh" onClick={reloadMessages} />

@@ -7,6 +7,7 @@ import type { Resource } from "../../lib/resource";
 import { Button } from "../../ui/Button";
 import { closeDialog, Dialog, ErrorNotice } from "../../ui/Dialog";
 import { Facts, Notice } from "../../ui/parts";
+import { CauseOf } from "../causes/Cause";
 import { describe, isFiltered } from "../messages/filter";
 import { Named } from "../queue/destructive";
 import { JobProgress } from "./JobProgress";
@@ -87,13 +88,18 @@ export function BulkDialog({ target, action }: { target: Target; action: BulkAct
     setRunning({ job, plan: { verb, total, ...plan } });
     return "stay" as const;
   };
+  const hasCause = target.filter.cause !== "";
   const scope = matches && (
     <>
       <div class="scope">
         <Facts
           items={[
             ["Queue", <Named key="queue" resource={target.queue} />],
-            ["Filter", describe(target.filter)],
+            [
+              "Cause",
+              hasCause && matches.messages[0] && <CauseOf key="cause" message={matches.messages[0]} />,
+            ],
+            ["Filter", describe({ ...target.filter, cause: "" })],
             ["Messages", extent(target, matches)],
           ]}
         />

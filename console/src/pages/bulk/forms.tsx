@@ -1,15 +1,17 @@
 // The confirmations for deleting, releasing, redriving and exporting messages.
 import { useState } from "preact/hooks";
+import { admin } from "../../api/admin";
 import type { Message } from "../../api/types";
 import { download, exportJson } from "../../lib/export";
 import { plural } from "../../lib/format";
+import { ONCE, usePoll } from "../../lib/poll";
 import { arnOf, isFifo, type Resource, resolveQueue } from "../../lib/resource";
 import { DialogForm } from "../../ui/Dialog";
 import { Check } from "../../ui/form";
 import { Notice } from "../../ui/parts";
 import { notify } from "../../ui/Toasts";
 import { QueueField } from "../queues/QueueField";
-import type { FormProps } from "./BulkDialog";
+import type { BulkAction, FormProps } from "./BulkDialog";
 import { actionJob } from "./jobs";
 
 const FIFO_RULE = "In a FIFO queue, a message is skipped if an earlier message of its group remains.";
@@ -32,7 +34,7 @@ function useInFlightOption(messages: Message[]) {
   return [{ include_in_flight }, control] as const;
 }
 
-export function DeleteForm({ queue, messages, scope, start }: FormProps) {
+function DeleteForm({ queue, messages, scope, start }: FormProps) {
   const [options, control] = useInFlightOption(messages);
   return (
     <DialogForm
@@ -71,10 +73,15 @@ export function ReleaseForm({ queue, messages, scope, start }: FormProps) {
   );
 }
 
-export function RedriveForm({ queue, messages, scope, start }: FormProps) {
+function RedriveForm({ queue, messages, scope, start }: FormProps) {
   const [options, control] = useInFlightOption(messages);
   const [name, setName] = useState("");
-  const hasSource = messages.some((message) => message.Attributes.DeadLetterQueueSourceArn);
+  // A subscription's dead letter has no attribute that names its source.
+  const links = usePoll((signal) => admin.links(queue, signal), ONCE).data;
+  const hasSubscriptions = Boolean(links?.dead_letter_subscriptions?.length);
+  const hasSource =
+    hasSubscriptions ||
+    messages.some((message) => message.Attributes.DeadLetterQueueSourceArn || message.Cause);
   const destination = name.trim() ? arnOf("sqs", resolveQueue(name, queue)) : undefined;
   return (
     <DialogForm
@@ -88,10 +95,10 @@ export function RedriveForm({ queue, messages, scope, start }: FormProps) {
       <QueueField
         label="Destination"
         required={!hasSource}
-        placeholder={hasSource ? "The source queue" : undefined}
+        placeholder={hasSource ? (hasSubscriptions ? "The source" : "The source queue") : undefined}
         hint={
           hasSource
-            ? "By default, a message returns to the queue from which it was dead-lettered."
+            ? `By default, a message returns to the ${hasSubscriptions ? "queue or subscription" : "queue"} from which it was dead-lettered.${hasSubscriptions ? " No other subscriber receives it." : ""}`
             : "These messages are not dead letters, so they need a destination."
         }
         scope={queue}
@@ -102,6 +109,9 @@ export function RedriveForm({ queue, messages, scope, start }: FormProps) {
     </DialogForm>
   );
 }
+
+export const DELETE: BulkAction = { title: "Delete messages", Form: DeleteForm };
+export const REDRIVE: BulkAction = { title: "Redrive messages", Form: RedriveForm };
 
 export function exportMessages(queue: Resource, messages: Message[]): void {
   download(`${queue.name}-messages.json`, exportJson({ Messages: messages }));

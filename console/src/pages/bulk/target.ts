@@ -7,6 +7,7 @@ import { fetchPage } from "../messages/useSearch";
 
 const MESSAGES_MAX = 100_000;
 const CHARACTERS_MAX = 64 * 1024 * 1024;
+const NO_CONTENT = { Body: "", BodyBase64: "", MessageAttributes: {}, Cause: undefined };
 
 export interface Target {
   queue: Resource;
@@ -46,7 +47,8 @@ export async function collect(
     );
     for (const message of page.messages) {
       if (needsContent) characters += JSON.stringify(message).length;
-      messages.push(needsContent ? message : { ...message, Body: "", BodyBase64: "", MessageAttributes: {} });
+      // The confirmation shows the first message's cause.
+      messages.push(needsContent || messages.length === 0 ? message : { ...message, ...NO_CONTENT });
     }
     token = page.next_token ?? null;
     scanned += page.scanned;

@@ -1,5 +1,5 @@
 import type { ClusterHealth, ClusterStatus, Finding } from "../../api/types";
-import { capitalize, count, plural, sentence } from "../../lib/format";
+import { count, plural, sentence } from "../../lib/format";
 import type { Polled } from "../../lib/poll";
 import { Icon } from "../../ui/Icon";
 import { Stale } from "../../ui/Panel";
@@ -83,11 +83,7 @@ export function Health({ status, hasNotices }: { status: Polled<ClusterStatus>; 
     <section class="panel" aria-label="Health">
       <div class={`verdict ${tone}`}>
         <Icon name={tone} />
-        <h2>
-          {data
-            ? `${error ? "Last known state: " : ""}${error ? data.health : capitalize(data.health)}`
-            : "Checking…"}
-        </h2>
+        <h2>{data ? `${error ? "Last known state:" : "Cluster"} ${data.health}` : "Checking…"}</h2>
         <p class="muted">{data && summary(data)}</p>
         <Stale source={status} />
       </div>

@@ -1,17 +1,10 @@
 import type { Delivery } from "../../api/types";
 import { Badge } from "../../ui/parts";
 import { Moment, Prose } from "../../ui/Text";
+import type { Status } from "./status";
 
-const TONES = {
-  failing: "critical",
-  idle: "warning",
-  unassigned: "warning",
-  running: "good",
-  disabled: undefined,
-} as const;
-
-export function DeliveryBadge({ delivery }: { delivery: Delivery }) {
-  return <Badge tone={TONES[delivery.state]}>{delivery.state}</Badge>;
+export function StatusBadge({ status: { label, tone } }: { status: Status }) {
+  return <Badge tone={tone}>{label}</Badge>;
 }
 
 /** Explains why nothing is delivered, or else shows the most recent failure. */

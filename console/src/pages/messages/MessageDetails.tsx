@@ -7,6 +7,7 @@ import { Code } from "../../ui/Code";
 import { Segments } from "../../ui/form";
 import { ArnLink, Badge, type Fact, Facts } from "../../ui/parts";
 import { Text } from "../../ui/Text";
+import { CauseOf } from "../causes/Cause";
 
 type View = "formatted" | "envelope" | "raw";
 
@@ -38,6 +39,7 @@ function systemFacts(message: Message): Fact[] {
     ["First received", time(ApproximateFirstReceiveTimestamp)],
     ["Receives", ApproximateReceiveCount ?? "0"],
     ["Visible at", time(message.VisibleAt)],
+    ["Failed", time(message.Cause?.FailedAt)],
     ["Source queue", DeadLetterQueueSourceArn && <ArnLink key="source" arn={DeadLetterQueueSourceArn} />],
     ...Object.entries(others).map(([name, value]): Fact => [LABELS[name] ?? name, value]),
   ];
@@ -75,6 +77,11 @@ export function MessageDetails({ message }: { message: Message }) {
   );
   return (
     <div class="message-details">
+      {message.Cause && (
+        <section class="message-cause" aria-label="Cause">
+          <CauseOf message={message} />
+        </section>
+      )}
       <div class="stack tight">
         <div class="actions">
           <Segments label="Body view" options={views} value={view} onChange={setView} />

@@ -11,6 +11,7 @@ import { Failure, Skeleton } from "../../ui/Panel";
 import { Empty, Notice } from "../../ui/parts";
 import { Text } from "../../ui/Text";
 import { ActionBar } from "../bulk/ActionBar";
+import { CauseOf } from "../causes/Cause";
 import { depthOf } from "../queue/destructive";
 import { Filters } from "./Filters";
 import { criteria, type Filter, filterOf, isSameFilter, paramsOf } from "./filter";
@@ -109,6 +110,15 @@ export function MessagesTab({
       )}
       <div class="panel">
         <Filters filter={filter} form={form} summary={summary} onSearch={onSearch} />
+        {filter.cause && search.messages[0] && (
+          <div class="toolbar cause-filter">
+            <span class="muted nowrap">Only this cause:</span>
+            <CauseOf message={search.messages[0]} />
+            <a class="end nowrap" href={queueHref(queue, "causes")}>
+              View all causes
+            </a>
+          </div>
+        )}
         <ActionBar
           target={{
             queue,

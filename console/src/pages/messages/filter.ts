@@ -10,12 +10,14 @@ export interface Filter {
   group: string;
   attribute: string;
   value: string;
+  /** The ID of a group of dead letters. */
+  cause: string;
 }
 
 const STATES = ["all", "visible", "in-flight", "delayed"] as const;
 
 export function filterOf(params: Params): Filter {
-  const { body = "", id = "", group = "", attribute = "", value = "" } = params;
+  const { body = "", id = "", group = "", attribute = "", value = "", cause = "" } = params;
   return {
     state: STATES.find((state) => state === params.state) ?? "all",
     body,
@@ -23,6 +25,7 @@ export function filterOf(params: Params): Filter {
     group,
     attribute,
     value,
+    cause,
   };
 }
 
@@ -30,23 +33,25 @@ export function paramsOf(filter: Filter): Params {
   return { ...filter, state: filter.state === "all" ? "" : filter.state };
 }
 
-export function queryOf({ state, body, id, group, attribute, value }: Filter): Query {
+export function queryOf({ state, body, id, group, attribute, value, cause }: Filter): Query {
   return {
     state,
     body: body || undefined,
     id: id.trim() || undefined,
+    cause: cause || undefined,
     "attribute.MessageGroupId": group || undefined,
     ...(attribute && { [`attribute.${attribute}`]: value }),
   };
 }
 
 /** Returns a phrase for each criterion other than the state. */
-export function criteria({ body, id, group, attribute, value }: Filter): string[] {
+export function criteria({ body, id, group, attribute, value, cause }: Filter): string[] {
   return [
     id.trim() && `ID is ${id.trim()}`,
     group && `group is "${group}"`,
     body && `body contains "${body}"`,
     attribute && `${attribute} is "${value}"`,
+    cause && `cause is ${cause}`,
   ].filter(Boolean);
 }
 

@@ -11,7 +11,7 @@ import { type Filter, queryOf } from "./filter";
 const PAGE_SIZE = 50;
 /** The list holds at most this many messages. Actions on all matches are not limited by it. */
 export const LISTED_MAX = 1000;
-const SLICE_MS = 250;
+export const SLICE_MS = 250;
 
 const reloads = new Store(0);
 
@@ -19,6 +19,9 @@ const reloads = new Store(0);
 export function reloadMessages(): void {
   reloads.set(reloads.value + 1);
 }
+
+/** Returns a number that changes whenever the messages must be read again. */
+export const useReloads = () => useStore(reloads);
 
 export interface Search {
   messages: Message[];
@@ -83,7 +86,7 @@ export function useSearch(queue: Resource, filter: Filter) {
     controller.current.abort();
     setSearch((state) => ({ ...state, isRunning: false }));
   };
-  const key = `${useStore(reloads)} ${JSON.stringify(filter)}`;
+  const key = `${useReloads()} ${JSON.stringify(filter)}`;
   // The key identifies the search.
   useLayoutEffect(() => {
     void run(START);

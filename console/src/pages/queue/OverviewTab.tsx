@@ -1,17 +1,21 @@
 import { admin } from "../../api/admin";
-import type { Client, QueueClients, QueueLinks, QueueSummary } from "../../api/types";
+import type { Client, QueueClients, QueueSummary } from "../../api/types";
 import { HistoryCharts } from "../../charts/HistoryCharts";
-import { count, duration, NONE, rate } from "../../lib/format";
+import { count, duration, NONE, percent, perSecond } from "../../lib/format";
 import { type Polled, SLOW_MS, usePoll } from "../../lib/poll";
-import { arnOf, type Resource } from "../../lib/resource";
+import type { Resource } from "../../lib/resource";
 import { Failure, Loaded, Panel } from "../../ui/Panel";
-import { ArnLink, Count, Empty, Facts, Stats } from "../../ui/parts";
+import { Empty, Stats } from "../../ui/parts";
 import { type Column, Table } from "../../ui/Table";
 import { Text } from "../../ui/Text";
-import { DeliveryBadge } from "../functions/delivery";
+import { FlowPanel } from "../flow/FlowPanel";
+import { flowOfQueue } from "../flow/graph";
+import { kindOf, problemsOf } from "../problems/incidents";
 import { Problem } from "../problems/Problem";
+import { stepsOf } from "../problems/steps";
 
-const CLIENT_COLUMNS: Column<Client>[] = [
+/** Clients are compared by their shares, because their approximate rates would not add up to the queue's. */
+const clientColumns = (total: number): Column<Client>[] => [
   {
     title: "Client",
     cell: (client) => (
@@ -23,7 +27,7 @@ const CLIENT_COLUMNS: Column<Client>[] = [
       </span>
     ),
   },
-  { title: "Per minute", class: "number", cell: (client) => <Count value={client.messages_last_minute} /> },
+  { title: "Share", class: "number", cell: (client) => percent(client.messages_last_minute, total) },
   { title: "Last seen", class: "number", cell: (client) => `${duration(client.last_seconds_ago)} ago` },
 ];
 
@@ -37,7 +41,9 @@ function Clients({ source, side }: { source: Polled<QueueClients>; side: "sender
           ) : (
             <Table
               label={`Top ${side}`}
-              columns={CLIENT_COLUMNS}
+              columns={clientColumns(
+                clients[side].reduce((sum, client) => sum + client.messages_last_minute, 0),
+              )}
               rows={clients[side]}
               rowKey={(client) => client.principal + client.address}
             />
@@ -48,45 +54,9 @@ function Clients({ source, side }: { source: Polled<QueueClients>; side: "sender
   );
 }
 
-function Links({ links }: { links: QueueLinks }) {
-  const none = <span class="muted">None</span>;
-  const list = (arns: string[]) =>
-    arns.length ? (
-      <ul>
-        {arns.map((arn) => (
-          <li key={arn}>
-            <ArnLink arn={arn} />
-          </li>
-        ))}
-      </ul>
-    ) : (
-      none
-    );
-  const functions = (
-    <ul>
-      {links.mappings.map((mapping) => (
-        <li key={mapping.id}>
-          <ArnLink arn={mapping.function} /> <DeliveryBadge delivery={mapping.delivery} />
-        </li>
-      ))}
-    </ul>
-  );
-  return (
-    <Facts
-      items={[
-        ["Dead-letter queue", list(links.dead_letter_queue ? [links.dead_letter_queue] : [])],
-        ["Dead letters from", links.dead_letter_sources.length > 0 && list(links.dead_letter_sources)],
-        ["Topics", list([...new Set(links.subscriptions.map(({ topic }) => topic))])],
-        ["Functions", links.mappings.length ? functions : none],
-      ]}
-    />
-  );
-}
-
 export function OverviewTab({ queue, source }: { queue: Resource; source: Polled<QueueSummary> }) {
   const history = usePoll((signal) => admin.queueHistory(queue, signal), SLOW_MS);
   const clients = usePoll((signal) => admin.clients(queue, signal));
-  const links = usePoll((signal) => admin.links(queue, signal), SLOW_MS);
   const summary = source.data;
   if (!summary && source.error)
     return (
@@ -95,7 +65,9 @@ export function OverviewTab({ queue, source }: { queue: Resource; source: Polled
       </div>
     );
   const show = (format: (summary: QueueSummary) => string) => (summary ? format(summary) : NONE);
-  const problems = summary?.problems ?? [];
+  // The banner above the tabs already reports a pause.
+  const problems = summary ? problemsOf(summary).filter((problem) => kindOf(problem) !== "paused") : [];
+  const limit = (name: string) => summary?.controls?.[name] && `of ${count(Number(summary.controls[name]))}`;
   return (
     <>
       {problems.length > 0 && (
@@ -103,7 +75,7 @@ export function OverviewTab({ queue, source }: { queue: Resource; source: Polled
           <h2 class="unseen">Problems</h2>
           <ul>
             {problems.map((problem) => (
-              <Problem key={problem.problem} diagnosis={problem} resource={arnOf("sqs", queue)} isOwnPage />
+              <Problem key={kindOf(problem)} problem={problem} steps={stepsOf(problem)} isOwnPage />
             ))}
           </ul>
         </section>
@@ -111,20 +83,18 @@ export function OverviewTab({ queue, source }: { queue: Resource; source: Polled
       <Stats
         items={[
           ["Visible", show((s) => count(s.visible))],
-          ["In flight", show((s) => count(s.in_flight))],
+          ["In flight", show((s) => count(s.in_flight)), limit("max-in-flight")],
           ["Delayed", show((s) => count(s.delayed))],
           ["Oldest", show((s) => duration(s.oldest_age_seconds))],
-          ["Sent", show((s) => rate(s.sent.messages_last_minute / 60)), "/s"],
-          ["Deleted", show((s) => rate(s.deleted.messages_last_minute / 60)), "/s"],
+          ["Sent", show((s) => perSecond(s.sent.messages_last_minute)), "/s"],
+          ["Deleted", show((s) => perSecond(s.deleted.messages_last_minute)), "/s"],
         ]}
       />
       <HistoryCharts source={history} hasAge />
+      <FlowPanel load={(signal) => flowOfQueue(queue, signal)} />
       <div class="columns">
         <Clients source={clients} side="senders" />
         <Clients source={clients} side="receivers" />
-        <Panel title="Connections" source={links}>
-          <Loaded source={links}>{(data) => <Links links={data} />}</Loaded>
-        </Panel>
       </div>
     </>
   );

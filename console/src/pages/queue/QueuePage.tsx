@@ -4,18 +4,19 @@ import { compact } from "../../lib/format";
 import { usePoll } from "../../lib/poll";
 import { arnOf, isFifo, type Resource } from "../../lib/resource";
 import { type Params, type QueueTab, queueHref } from "../../lib/routes";
-import { Button, CopyButton } from "../../ui/Button";
-import { openDialog } from "../../ui/Dialog";
+import { CopyButton } from "../../ui/Button";
 import { Stale } from "../../ui/Panel";
 import { Badge, Empty, PageHeader } from "../../ui/parts";
+import { CausesTab } from "../causes/CausesTab";
+import { summarize } from "../controls/controls";
+import { PausedBanner } from "../controls/pause";
 import { GroupsTab } from "../messages/GroupsTab";
 import { MessagesTab } from "../messages/MessagesTab";
-import { SendDialog } from "../messages/SendDialog";
 import { UncountedShards } from "../queues/UncountedShards";
 import { SettingsTab } from "../settings/SettingsTab";
-import { DeleteQueueDialog, depthOf, PurgeDialog } from "./destructive";
+import { depthOf } from "./destructive";
 import { OverviewTab } from "./OverviewTab";
-import { RedriveDialog } from "./RedriveDialog";
+import { QueueActions } from "./QueueActions";
 
 function Tabs({ queue, tab, summary }: { queue: Resource; tab: QueueTab; summary?: QueueSummary }) {
   const link = (target: QueueTab, label: string, detail?: string) => (
@@ -32,6 +33,7 @@ function Tabs({ queue, tab, summary }: { queue: Resource; tab: QueueTab; summary
   return (
     <nav class="tabs" aria-label="Queue">
       {link("overview", "Activity")}
+      {(summary?.is_dead_letter_queue || tab === "causes") && link("causes", "Causes")}
       {link("messages", "Messages", summary && compact(depthOf(summary)))}
       {isFifo(queue) && link("groups", "Groups")}
       {link("settings", "Settings")}
@@ -59,28 +61,20 @@ export function QueuePage({ queue, tab, params }: { queue: Resource; tab: QueueT
         parent={["Queues", "#/queues"]}
         badges={badges}
         detail={
-          <div class="copyable">
-            <span class="mono">{arn}</span>
-            <CopyButton text={arn} what="ARN" />
-          </div>
+          <>
+            <div class="copyable">
+              <span class="mono">{arn}</span>
+              <CopyButton text={arn} what="ARN" />
+            </div>
+            {summarize(summary?.controls).map((phrase) => (
+              <a key={phrase} class="badge info" href={queueHref(queue, "settings")}>
+                {phrase}
+              </a>
+            ))}
+          </>
         }
       >
-        {!isMissing && (
-          <>
-            {summary?.is_dead_letter_queue && (
-              <Button icon="redrive" onClick={() => openDialog(<RedriveDialog queue={queue} />)}>
-                Redrive all
-              </Button>
-            )}
-            <Button onClick={() => openDialog(<PurgeDialog queue={queue} />)}>Purge</Button>
-            <Button kind="danger" onClick={() => openDialog(<DeleteQueueDialog queue={queue} />)}>
-              Delete queue
-            </Button>
-            <Button kind="primary" icon="send" onClick={() => openDialog(<SendDialog queue={queue} />)}>
-              Send message
-            </Button>
-          </>
-        )}
+        {!isMissing && (summary || source.error) && <QueueActions queue={queue} summary={summary} />}
       </PageHeader>
       {isMissing ? (
         <div class="panel">
@@ -93,11 +87,13 @@ export function QueuePage({ queue, tab, params }: { queue: Resource; tab: QueueT
         </div>
       ) : (
         <>
+          {summary?.controls?.paused && <PausedBanner queue={queue} paused={summary.controls.paused} />}
           <Tabs queue={queue} tab={tab} summary={summary} />
           {tab === "overview" && <OverviewTab queue={queue} source={source} />}
+          {tab === "causes" && <CausesTab queue={queue} visible={summary?.visible} />}
           {tab === "messages" && <MessagesTab queue={queue} summary={summary} params={params} />}
           {tab === "groups" && <GroupsTab queue={queue} params={params} />}
-          {tab === "settings" && <SettingsTab queue={queue} />}
+          {tab === "settings" && <SettingsTab queue={queue} summary={summary} />}
         </>
       )}
     </>

@@ -1,5 +1,5 @@
 // Redrives a whole dead-letter queue with a move task, which runs in the cluster.
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { admin } from "../../api/admin";
 import { sqs } from "../../api/aws";
 import { count, plural } from "../../lib/format";
@@ -7,11 +7,13 @@ import { ONCE, refreshAll, usePoll } from "../../lib/poll";
 import { arnOf, parseArn, type Resource, resolveQueue } from "../../lib/resource";
 import { queueHref } from "../../lib/routes";
 import { Button } from "../../ui/Button";
-import { closeDialog, Dialog, DialogForm, ErrorNotice } from "../../ui/Dialog";
+import { closeDialog, Dialog, DialogForm, ErrorNotice, openDialog, Pending } from "../../ui/Dialog";
 import { Field, useForm } from "../../ui/form";
-import { Failure, Skeleton } from "../../ui/Panel";
 import { Notice } from "../../ui/parts";
 import { Prose } from "../../ui/Text";
+import { BulkDialog } from "../bulk/BulkDialog";
+import { REDRIVE } from "../bulk/forms";
+import { filterOf } from "../messages/filter";
 import { reloadMessages } from "../messages/useSearch";
 import { QueueField } from "../queues/QueueField";
 import { Named } from "./destructive";
@@ -87,51 +89,52 @@ function TaskProgress({ queue }: { queue: Resource }) {
   );
 }
 
-async function prepare(queue: Resource, isSource: boolean, signal: AbortSignal) {
-  const arn = isSource ? (await admin.links(queue, signal)).dead_letter_queue : arnOf("sqs", queue);
-  if (!arn) throw new Error("The queue no longer has a dead-letter queue.");
-  const target = parseArn(arn);
+async function prepare(queue: Resource, signal: AbortSignal) {
   // The form is useful even to a user who may not list the tasks.
   const [summary, links, task] = await Promise.all([
-    admin.queue(target, signal),
-    admin.links(target, signal),
-    latestTask(target).catch(() => null),
+    admin.queue(queue, signal),
+    admin.links(queue, signal),
+    latestTask(queue).catch(() => null),
   ]);
   return {
-    target,
     waiting: summary.visible,
     sources: links.dead_letter_sources.map((source) => parseArn(source).name),
+    hasSubscriptions: Boolean(links.dead_letter_subscriptions?.length),
     task,
   };
 }
 
-/** With `isSource`, the dead letters are in the dead-letter queue of `queue`. */
-export function RedriveDialog({ queue, isSource = false }: { queue: Resource; isSource?: boolean }) {
-  const { data, error } = usePoll((signal) => prepare(queue, isSource, signal), ONCE);
+export function RedriveDialog({ queue }: { queue: Resource }) {
+  const { data, error } = usePoll((signal) => prepare(queue, signal), ONCE);
   const [values, bind] = useForm({ destination: "", rate: "" });
-  const [watched, setWatched] = useState<Resource>();
-  useEffect(() => {
-    if (isActive(data?.task)) setWatched(data?.target);
+  const [isWatching, setWatching] = useState(false);
+  useLayoutEffect(() => {
+    if (isActive(data?.task)) setWatching(true);
+    else if (data?.hasSubscriptions && !isWatching) {
+      // A move task cannot deliver to a subscription, so the browser pages through the queue instead.
+      const target = { queue, filter: filterOf({ state: "visible" }), depth: data.waiting, messages: null };
+      openDialog(<BulkDialog target={target} action={REDRIVE} />);
+    }
   }, [data]);
-  const start = async (target: Resource) => {
-    await sqs(target, "StartMessageMoveTask", {
-      SourceArn: arnOf("sqs", target),
+  const start = async () => {
+    await sqs(queue, "StartMessageMoveTask", {
+      SourceArn: arnOf("sqs", queue),
       DestinationArn: values.destination.trim()
-        ? arnOf("sqs", resolveQueue(values.destination, target))
+        ? arnOf("sqs", resolveQueue(values.destination, queue))
         : undefined,
       MaxNumberOfMessagesPerSecond: Number(values.rate) || undefined,
     });
-    setWatched(target);
+    setWatching(true);
     return "stay";
   };
   return (
     <Dialog title="Redrive the dead letters">
-      {watched ? (
-        <TaskProgress queue={watched} />
+      {isWatching ? (
+        <TaskProgress queue={queue} />
       ) : data ? (
-        <DialogForm submit="Start the redrive" onSubmit={() => start(data.target)}>
+        <DialogForm submit="Start the redrive" onSubmit={start}>
           <p>
-            This moves {plural(data.waiting, "message")} from <Named resource={data.target} />{" "}
+            This moves {plural(data.waiting, "message")} from <Named resource={queue} />{" "}
             {values.destination.trim() ? (
               "to the destination"
             ) : data.sources.length === 1 ? (
@@ -150,25 +153,20 @@ export function RedriveDialog({ queue, isSource = false }: { queue: Resource; is
             <QueueField
               label="Destination"
               placeholder="The source queue"
-              scope={data.target}
+              scope={queue}
               {...bind("destination")}
             />
             <Field label="Messages per second" placeholder="500" range={[1, 500]} {...bind("rate")} />
           </div>
           <p>
-            <a href={queueHref(data.target, "messages")} onClick={closeDialog}>
-              View the dead letters
+            <a href={queueHref(queue, "causes")} onClick={closeDialog}>
+              View the causes
             </a>{" "}
-            to redrive only some of them.
+            to redrive only some of the dead letters.
           </p>
         </DialogForm>
       ) : (
-        <>
-          {error ? <Failure error={error} /> : <Skeleton />}
-          <div class="dialog-footer">
-            <Button onClick={closeDialog}>Cancel</Button>
-          </div>
-        </>
+        <Pending error={error} />
       )}
     </Dialog>
   );

@@ -5,7 +5,7 @@ import type { QueueSummary } from "../../api/types";
 import { count, plural } from "../../lib/format";
 import { navigate } from "../../lib/navigation";
 import { ONCE, usePoll } from "../../lib/poll";
-import { parseArn, type Resource, scopeLabel } from "../../lib/resource";
+import { functionName, parseArn, type Resource, scopeLabel } from "../../lib/resource";
 import { FormDialog } from "../../ui/Dialog";
 import { Notice } from "../../ui/parts";
 import { notify } from "../../ui/Toasts";
@@ -50,7 +50,10 @@ export function DeleteQueueDialog({ queue }: { queue: Resource }) {
   const users = [
     ...(links?.dead_letter_sources ?? []).map((arn) => `the queue ${parseArn(arn).name}`),
     ...(links?.subscriptions ?? []).map(({ topic }) => `the topic ${parseArn(topic).name}`),
-    ...(links?.mappings ?? []).map((mapping) => `the function ${mapping.function.split(":")[6]}`),
+    ...(links?.dead_letter_subscriptions ?? []).map(
+      ({ topic }) => `a subscription of ${parseArn(topic).name}`,
+    ),
+    ...(links?.mappings ?? []).map((mapping) => `the function ${functionName(mapping.function)}`),
   ];
   const remove = async () => {
     await onQueue(queue, "DeleteQueue");

@@ -3,12 +3,16 @@ import { Sparkline } from "../../charts/Sparkline";
 import { duration } from "../../lib/format";
 import { arnOf, scopeLabel } from "../../lib/resource";
 import { queueHref } from "../../lib/routes";
-import { Badge, Count } from "../../ui/parts";
+import { Icon } from "../../ui/Icon";
+import { Badge, Count, Rate } from "../../ui/parts";
 import { type Column, Table } from "../../ui/Table";
+import { summarize } from "../controls/controls";
 
 export const ORDERS = ["problem", "name", "size", "age", "traffic"] as const;
 export type Order = (typeof ORDERS)[number];
 type Sort = Column<QueueSummary>["sort"];
+
+export const queueKey = (queue: QueueSummary) => arnOf("sqs", queue);
 
 function Status({ queue }: { queue: QueueSummary }) {
   const [worst, ...others] = queue.problems ?? [];
@@ -23,12 +27,19 @@ function Status({ queue }: { queue: QueueSummary }) {
 
 function Name({ queue }: { queue: QueueSummary }) {
   const scope = scopeLabel(queue);
+  const controls = summarize(queue.controls);
+  if (queue.controls?.paused) controls.unshift("Paused");
   return (
     <>
       <a class="name" href={queueHref(queue)}>
         {queue.name}
       </a>
       {scope && <small> {scope}</small>}
+      {controls.length > 0 && (
+        <span class="has-controls" role="img" aria-label={controls.join(", ")} title={controls.join("\n")}>
+          <Icon name={queue.controls?.paused ? "pause" : "sliders"} />
+        </span>
+      )}
     </>
   );
 }
@@ -68,16 +79,16 @@ export function QueueTable({
       ),
     },
     {
-      title: "Sent/min",
+      title: "Sent/s",
       class: "number wide",
       sort: sortBy?.("traffic"),
-      cell: (queue) => <Count value={queue.sent.messages_last_minute} />,
+      cell: (queue) => <Rate lastMinute={queue.sent.messages_last_minute} />,
     },
     {
-      title: "Deleted/min",
+      title: "Deleted/s",
       class: "number widest",
-      cell: (queue) => <Count value={queue.deleted.messages_last_minute} />,
+      cell: (queue) => <Rate lastMinute={queue.deleted.messages_last_minute} />,
     },
   ];
-  return <Table label={label} columns={columns} rows={rows} rowKey={(queue) => arnOf("sqs", queue)} />;
+  return <Table label={label} columns={columns} rows={rows} rowKey={queueKey} />;
 }

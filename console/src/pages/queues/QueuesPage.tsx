@@ -3,13 +3,13 @@ import { count, plural } from "../../lib/format";
 import { replaceRoute } from "../../lib/navigation";
 import { FAST_MS, usePoll } from "../../lib/poll";
 import { href, type Params } from "../../lib/routes";
-import { SearchBox, Segments } from "../../ui/form";
+import { useSteadyOrder } from "../../lib/steadyOrder";
+import { SearchBox, Segments, TagFilter } from "../../ui/form";
 import { Loaded, Stale } from "../../ui/Panel";
 import { Badge, Empty, PageHeader } from "../../ui/parts";
 import { Pager } from "../../ui/Table";
 import { CreateQueueButton, NoQueues } from "./CreateQueueDialog";
-import { ORDERS, type Order, QueueTable } from "./QueueTable";
-import { useSteadyOrder } from "./steadyOrder";
+import { ORDERS, type Order, QueueTable, queueKey } from "./QueueTable";
 import { UncountedShards } from "./UncountedShards";
 
 const PAGE_SIZE = 50;
@@ -18,6 +18,7 @@ export function QueuesPage({ params }: { params: Params }) {
   const order = ORDERS.find((order) => order === params.order) ?? "problem";
   const page = Math.max(0, (Number.parseInt(params.page ?? "", 10) || 1) - 1);
   const search = params.search?.trim() || undefined;
+  const tag = params.tag?.trim() || undefined;
   const reverse = params.reverse === "true" || undefined;
   const problems = params.problems === "true" || undefined;
   const query = {
@@ -25,13 +26,14 @@ export function QueuesPage({ params }: { params: Params }) {
     reverse,
     problems,
     search,
+    tag,
     trends: true,
     limit: PAGE_SIZE,
     offset: page * PAGE_SIZE,
   };
   const view = JSON.stringify(query);
   const source = usePoll(async (signal) => ({ ...(await admin.queues(query, signal)), view }), FAST_MS, view);
-  const [rows, holdOrder] = useSteadyOrder(source.data?.queues ?? [], source.data?.view ?? "");
+  const [rows, holdOrder] = useSteadyOrder(source.data?.queues ?? [], source.data?.view ?? "", queueKey);
   const update = (changes: Params) => replaceRoute(href("queues", { ...params, page: "", ...changes }));
   const sortBy = (column: Order) => ({
     direction:
@@ -55,6 +57,7 @@ export function QueuesPage({ params }: { params: Params }) {
             value={params.search ?? ""}
             onChange={(search) => update({ search })}
           />
+          <TagFilter value={params.tag ?? ""} onChange={(tag) => update({ tag })} />
           <Segments
             label="Queues to show"
             options={[
@@ -78,10 +81,11 @@ export function QueuesPage({ params }: { params: Params }) {
         </div>
         <Loaded source={source}>
           {({ queue_count }) => {
-            if (queue_count === 0 && search)
+            if (queue_count === 0 && (search || tag))
               return (
                 <Empty icon="search" title="No queue matches">
-                  The search looks for the text anywhere in a queue's name.
+                  The search looks for the text anywhere in a queue's name. A tag filter needs a whole key, or
+                  a key and its value, such as <code>team=shop</code>.
                 </Empty>
               );
             if (queue_count === 0)

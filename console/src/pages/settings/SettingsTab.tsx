@@ -1,5 +1,6 @@
 import type { VNode } from "preact";
 import { onQueue } from "../../api/aws";
+import type { QueueSummary } from "../../api/types";
 import { bytes, dateTime, duration } from "../../lib/format";
 import { ONCE, usePoll } from "../../lib/poll";
 import { arnOf, isFifo, type Resource } from "../../lib/resource";
@@ -8,6 +9,7 @@ import { Code } from "../../ui/Code";
 import { openDialog } from "../../ui/Dialog";
 import { Loaded, Panel } from "../../ui/Panel";
 import { ArnLink, Facts } from "../../ui/parts";
+import { ControlsPanel } from "../controls/ControlsPanel";
 import { type Attributes, parseRedrivePolicy } from "./attributes";
 import { AttributesDialog, DocumentDialog, type Props, RedrivePolicyDialog } from "./dialogs";
 import { TagsPanel } from "./TagsPanel";
@@ -77,7 +79,7 @@ function RedriveFacts({ queue, attributes }: Props) {
   );
 }
 
-export function SettingsTab({ queue }: { queue: Resource }) {
+export function SettingsTab({ queue, summary }: { queue: Resource; summary?: QueueSummary }) {
   const load = () =>
     onQueue<{ Attributes: Attributes }>(queue, "GetQueueAttributes", { AttributeNames: ["All"] });
   const source = usePoll(async () => ({ queue, attributes: (await load()).Attributes }), ONCE);
@@ -96,6 +98,7 @@ export function SettingsTab({ queue }: { queue: Resource }) {
       </div>
       {props && (
         <div class="stack">
+          {summary && <ControlsPanel queue={summary} />}
           <Panel
             title="Redrive policy"
             actions={editButton("redrive policy", <RedrivePolicyDialog {...props} />)}

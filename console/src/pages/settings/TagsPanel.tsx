@@ -2,11 +2,13 @@ import { useState } from "preact/hooks";
 import { onQueue } from "../../api/aws";
 import { ONCE, usePoll } from "../../lib/poll";
 import type { Resource } from "../../lib/resource";
+import { href } from "../../lib/routes";
 import { Button } from "../../ui/Button";
 import { FormDialog, openDialog } from "../../ui/Dialog";
 import { Loaded, Panel } from "../../ui/Panel";
-import { Facts } from "../../ui/parts";
+import { type Fact, Facts } from "../../ui/parts";
 import { RowsEditor, uniqueRows } from "../../ui/RowsEditor";
+import { Text } from "../../ui/Text";
 import { notify } from "../../ui/Toasts";
 import { type Attributes, changed } from "./attributes";
 
@@ -26,6 +28,16 @@ function TagsDialog({ queue, tags }: { queue: Resource; tags: Attributes }) {
       <RowsEditor noun="Tag" limit={50} rows={rows} onChange={setRows} blank={{ name: "", value: "" }} />
     </FormDialog>
   );
+}
+
+function linkToFilter([key, value]: [string, string]): Fact {
+  const link = (
+    <a href={href("queues", { tag: `${key}=${value}` })} title="View the queues with this tag">
+      <Text value={value} />
+    </a>
+  );
+  // The filter cannot express a key that contains its separator.
+  return [key, value && !key.includes("=") ? link : value];
 }
 
 export function TagsPanel({ queue }: { queue: Resource }) {
@@ -48,7 +60,7 @@ export function TagsPanel({ queue }: { queue: Resource }) {
       <Loaded source={source}>
         {(data) =>
           Object.keys(data).length ? (
-            <Facts items={Object.entries(data)} />
+            <Facts items={Object.entries(data).map(linkToFilter)} />
           ) : (
             <p class="panel-body muted">The queue has no tags.</p>
           )

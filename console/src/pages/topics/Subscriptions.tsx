@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { sns, textOf } from "../../api/aws";
 import type { SubscriptionDetails } from "../../api/types";
-import { count, NONE } from "../../lib/format";
+import { NONE } from "../../lib/format";
 import { jsonTokens } from "../../lib/json";
 import { ONCE, usePoll } from "../../lib/poll";
 import type { Resource } from "../../lib/resource";
@@ -12,18 +12,11 @@ import { ArnLink, Badge, Count } from "../../ui/parts";
 import { type Column, Pager, Table } from "../../ui/Table";
 import { Text } from "../../ui/Text";
 import { notify } from "../../ui/Toasts";
-import { DeliveryBadge, DeliveryNote } from "../functions/delivery";
+import { DeliveryNote, StatusBadge } from "../functions/delivery";
+import { statusOfSubscription } from "../functions/status";
 import { Named } from "../queue/destructive";
 
 const PAGE_SIZE = 25;
-const PROBLEMS = {
-  unconfirmed: "unconfirmed",
-  no_queue: "queue missing",
-  forbidden: "denied by policy",
-  no_key: "key unavailable",
-  failing: "failing",
-  idle: "idle",
-};
 
 interface Props {
   topic: Resource;
@@ -81,14 +74,6 @@ function UnsubscribeDialog({ topic, subscription }: Props) {
   );
 }
 
-function Status({ subscription: { problem, delivery, diagnosis } }: { subscription: SubscriptionDetails }) {
-  if (diagnosis?.dropped && !problem)
-    return <Badge tone="critical">{count(diagnosis.dropped)} dropped</Badge>;
-  if (problem)
-    return <Badge tone={problem === "unconfirmed" ? "warning" : "critical"}>{PROBLEMS[problem]}</Badge>;
-  return delivery ? <DeliveryBadge delivery={delivery} /> : <Badge tone="good">active</Badge>;
-}
-
 export function Subscriptions({
   topic,
   subscriptions,
@@ -108,7 +93,7 @@ export function Subscriptions({
         </>
       ),
     },
-    { title: "Status", cell: (row) => <Status subscription={row} /> },
+    { title: "Status", cell: (row) => <StatusBadge status={statusOfSubscription(row)} /> },
     {
       title: "Filter",
       class: "wide",
@@ -123,7 +108,11 @@ export function Subscriptions({
       title: "Dead-letter queue",
       class: "widest",
       cell: (row) =>
-        row.dead_letter_queue ? <ArnLink arn={row.dead_letter_queue} /> : <span class="zero">{NONE}</span>,
+        row.dead_letter_queue ? (
+          <ArnLink arn={row.dead_letter_queue} tab="causes" />
+        ) : (
+          <span class="zero">{NONE}</span>
+        ),
     },
     {
       title: "Backlog",

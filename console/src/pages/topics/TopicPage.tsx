@@ -1,21 +1,27 @@
 import { admin } from "../../api/admin";
 import { sns } from "../../api/aws";
+import { type Outcome, OutcomeCharts, outcomeStats } from "../../charts/outcomes";
 import { count, plural } from "../../lib/format";
 import { navigate } from "../../lib/navigation";
 import { usePoll } from "../../lib/poll";
 import { arnOf, isFifo, type Resource } from "../../lib/resource";
 import { Button, CopyButton } from "../../ui/Button";
 import { FormDialog, openDialog } from "../../ui/Dialog";
+import { Menu } from "../../ui/Menu";
 import { Loaded, Panel } from "../../ui/Panel";
-import { Badge, Empty, PageHeader } from "../../ui/parts";
+import { Badge, Empty, PageHeader, Stats } from "../../ui/parts";
 import { notify } from "../../ui/Toasts";
+import { FlowPanel } from "../flow/FlowPanel";
+import { flowOfTopic } from "../flow/graph";
 import { Problem } from "../problems/Problem";
+import { causesIn } from "../problems/steps";
 import { Named } from "../queue/destructive";
 import { PublishDialog } from "./PublishDialog";
 import { SubscribeDialog } from "./SubscribeDialog";
 import { Subscriptions } from "./Subscriptions";
 
 const PROBLEMS_SHOWN = 10;
+const OUTCOMES: Outcome[] = ["published", "delivered", "filtered", "failed", "dead_letters", "dropped"];
 
 function DeleteTopicDialog({ topic, subscriptions }: { topic: Resource; subscriptions?: number }) {
   const remove = async () => {
@@ -39,9 +45,12 @@ export function TopicPage({ topic }: { topic: Resource }) {
   const arn = arnOf("sns", topic);
   const subscriptions = source.data?.subscriptions;
   const problems = (subscriptions ?? [])
-    .flatMap(({ arn, diagnosis }) => (diagnosis ? [{ arn, diagnosis }] : []))
-    .sort((a, b) => (b.diagnosis.dropped ?? 0) - (a.diagnosis.dropped ?? 0))
+    .flatMap(({ arn, dead_letter_queue, diagnosis }) =>
+      diagnosis ? [{ ...diagnosis, resource: arn, dead_letter_queue }] : [],
+    )
+    .sort((a, b) => (b.dropped ?? 0) - (a.dropped ?? 0))
     .slice(0, PROBLEMS_SHOWN);
+  const remove = () => openDialog(<DeleteTopicDialog topic={topic} subscriptions={subscriptions?.length} />);
   return (
     <>
       <PageHeader
@@ -57,31 +66,41 @@ export function TopicPage({ topic }: { topic: Resource }) {
       >
         {source.error?.status !== 404 && (
           <>
-            <Button
-              kind="danger"
-              onClick={() =>
-                openDialog(<DeleteTopicDialog topic={topic} subscriptions={subscriptions?.length} />)
-              }
-            >
-              Delete topic
+            <Button kind="primary" icon="send" onClick={() => openDialog(<PublishDialog topic={topic} />)}>
+              Publish message
             </Button>
             <Button icon="plus" onClick={() => openDialog(<SubscribeDialog topic={topic} />)}>
               Subscribe
             </Button>
-            <Button kind="primary" icon="send" onClick={() => openDialog(<PublishDialog topic={topic} />)}>
-              Publish message
-            </Button>
+            <Menu actions={[{ label: "Delete topic", icon: "trash", isDestructive: true, run: remove }]} />
           </>
         )}
       </PageHeader>
       {problems.length > 0 && (
         <Panel title="Problems">
           <ul>
-            {problems.map(({ arn, diagnosis }) => (
-              <Problem key={arn} resource={arn} diagnosis={diagnosis} isOwnPage />
+            {problems.map((problem) => (
+              <Problem
+                key={problem.resource}
+                problem={problem}
+                steps={causesIn(problem.dead_letter_queue)}
+                isOwnPage
+              />
             ))}
           </ul>
         </Panel>
+      )}
+      {source.data?.last_minute && (
+        <>
+          <Stats items={outcomeStats(OUTCOMES, source.data.last_minute)} />
+          <OutcomeCharts shown={OUTCOMES} load={(signal) => admin.topicHistory(topic, signal)} />
+        </>
+      )}
+      {subscriptions && (
+        <FlowPanel
+          load={(signal) => flowOfTopic(topic, subscriptions, signal)}
+          version={subscriptions.map(({ problem }) => problem ?? "none").join()}
+        />
       )}
       <Panel
         title="Subscriptions"

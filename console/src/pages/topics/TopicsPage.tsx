@@ -10,7 +10,7 @@ import { Button } from "../../ui/Button";
 import { FormDialog, openDialog } from "../../ui/Dialog";
 import { Check, Field, SearchBox, useForm } from "../../ui/form";
 import { Loaded, Stale } from "../../ui/Panel";
-import { Badge, Count, Empty, PageHeader } from "../../ui/parts";
+import { Badge, Count, Empty, PageHeader, Rate } from "../../ui/parts";
 import { type Column, Pager, Table } from "../../ui/Table";
 import { notify } from "../../ui/Toasts";
 import { refuseExisting } from "../queues/existing";
@@ -72,7 +72,7 @@ async function loadTopics(signal: AbortSignal) {
 const COLUMNS: Column<TopicSummary>[] = [
   {
     title: "Topic",
-    class: "half",
+    class: "lead",
     cell: ({ arn }) => (
       <>
         <a class="name" href={topicHref(parseArn(arn))}>
@@ -91,6 +91,26 @@ const COLUMNS: Column<TopicSummary>[] = [
     },
   },
   { title: "Subscriptions", class: "number", cell: (topic) => <Count value={topic.subscriptions} /> },
+  {
+    title: "Published/s",
+    class: "number wide",
+    cell: ({ last_minute }) => <Rate lastMinute={last_minute?.published} />,
+  },
+  {
+    title: "Delivered/s",
+    class: "number wide",
+    cell: ({ last_minute }) => <Rate lastMinute={last_minute?.delivered} />,
+  },
+  {
+    title: "Filtered/s",
+    class: "number widest",
+    cell: ({ last_minute }) => <Rate lastMinute={last_minute?.filtered} />,
+  },
+  {
+    title: "Failed/s",
+    class: "number wide",
+    cell: ({ last_minute }) => <Rate lastMinute={last_minute?.failed} />,
+  },
 ];
 
 const urgency = (topic: TopicSummary) => (topic.dropped ? 2 : Math.sign(topic.failing_subscriptions));

@@ -1,0 +1,167 @@
+// Finds the resources before and after a queue, a topic or a function.
+import { admin } from "../../api/admin";
+import type { QueueLinks, SubscriptionDetails, TriggerDetails } from "../../api/types";
+import { count, plural } from "../../lib/format";
+import { arnOf, functionName, parseArn, type Resource } from "../../lib/resource";
+import { functionHref, queueHref, topicHref } from "../../lib/routes";
+import type { IconName } from "../../ui/Icon";
+import type { Tone } from "../../ui/parts";
+import { type Status, statusOfDelivery, statusOfSubscription } from "../functions/status";
+
+/** Each branch costs a few requests, and a taller drawing would be harder to read than the page's table. */
+const BRANCHES_MAX = 5;
+
+export interface FlowNode {
+  icon: IconName;
+  name: string;
+  detail: string;
+  href?: string;
+  tone?: Tone;
+  /** Whether only dead letters pass between this node and the one that is nearer to the subject. */
+  isFailurePath?: boolean;
+  /** The next nodes on the way from the subject. */
+  branches?: FlowNode[];
+}
+
+export interface Flow {
+  before: FlowNode[];
+  subject: FlowNode;
+  after: FlowNode[];
+}
+
+async function fewOf<T>(items: T[], toNode: (item: T) => FlowNode | Promise<FlowNode>): Promise<FlowNode[]> {
+  const nodes = await Promise.all(items.slice(0, BRANCHES_MAX).map(toNode));
+  const rest = items.length - nodes.length;
+  return rest ? [...nodes, { icon: "more", name: `${count(rest)} more`, detail: "Not shown" }] : nodes;
+}
+
+const distinct = (arns: (string | null | undefined)[]) => [...new Set(arns.flatMap((arn) => arn ?? []))];
+
+/** A neighbor that the user may not see is drawn without its details. */
+const optional = <T>(request: Promise<T>) => request.catch(() => null);
+
+function withStatus(node: FlowNode, { label, tone }: Status): FlowNode {
+  return tone === "good" ? node : { ...node, tone, detail: `${node.detail} · ${label}` };
+}
+
+function topicNode(arn: string): FlowNode {
+  const topic = parseArn(arn);
+  return { icon: "topic", name: topic.name, detail: "Topic", href: topicHref(topic) };
+}
+
+function functionNode(arn: string): FlowNode {
+  const name = functionName(arn);
+  return { icon: "function", name, detail: "Function", href: functionHref(name) };
+}
+
+async function queueNode(arn: string, signal: AbortSignal): Promise<FlowNode> {
+  const queue = parseArn(arn);
+  const node: FlowNode = { icon: "queue", name: queue.name, detail: "Queue", href: queueHref(queue) };
+  const [worst] = (await optional(admin.queue(queue, signal)))?.problems ?? [];
+  return worst ? withStatus(node, { label: worst.title, tone: worst.severity }) : node;
+}
+
+async function deadLetterNode(arn: string, signal: AbortSignal): Promise<FlowNode> {
+  const queue = parseArn(arn);
+  const held = (await optional(admin.queue(queue, signal)))?.visible;
+  return {
+    icon: "inbox",
+    name: queue.name,
+    detail: held ? plural(held, "dead letter") : "Dead-letter queue",
+    href: queueHref(queue, held ? "causes" : "overview"),
+    tone: held ? "warning" : undefined,
+    isFailurePath: true,
+  };
+}
+
+function deadLetterNodes(arns: (string | null | undefined)[], signal: AbortSignal): Promise<FlowNode[]> {
+  return fewOf(distinct(arns), (arn) => deadLetterNode(arn, signal));
+}
+
+const topicsOf = (links: QueueLinks | null) =>
+  distinct((links?.subscriptions ?? []).map(({ topic }) => topic));
+
+async function consumersOf(links: QueueLinks, signal: AbortSignal): Promise<FlowNode[]> {
+  const branches = await deadLetterNodes([links.dead_letter_queue], signal);
+  if (links.mappings.length === 0)
+    return branches.length ? [{ icon: "client", name: "Consumers", detail: "SQS clients", branches }] : [];
+  return fewOf(links.mappings, (mapping) => ({
+    ...withStatus(functionNode(mapping.function), statusOfDelivery(mapping.delivery)),
+    branches,
+  }));
+}
+
+export async function flowOfQueue(queue: Resource, signal: AbortSignal): Promise<Flow> {
+  const links = await admin.links(queue, signal);
+  const failingTopics = distinct((links.dead_letter_subscriptions ?? []).map(({ topic }) => topic));
+  const [topics, sources, after] = await Promise.all([
+    fewOf(topicsOf(links), topicNode),
+    fewOf([...links.dead_letter_sources, ...failingTopics], (arn) =>
+      parseArn(arn).service === "sns" ? topicNode(arn) : queueNode(arn, signal),
+    ),
+    consumersOf(links, signal),
+  ]);
+  const subject: FlowNode = sources.length
+    ? { icon: "inbox", name: queue.name, detail: "Dead-letter queue" }
+    : { icon: "queue", name: queue.name, detail: "Queue" };
+  return {
+    before: [...topics, ...sources.map((node) => ({ ...node, isFailurePath: true }))],
+    subject,
+    after,
+  };
+}
+
+async function subscriberNode(subscription: SubscriptionDetails, signal: AbortSignal): Promise<FlowNode> {
+  const { protocol, endpoint = "" } = subscription;
+  const status = statusOfSubscription(subscription);
+  const branches = await deadLetterNodes([subscription.dead_letter_queue], signal);
+  if (protocol === "lambda") return { ...withStatus(functionNode(endpoint), status), branches };
+  if (protocol !== "sqs") {
+    const name = endpoint.replace(/^https?:\/\//, "");
+    return { ...withStatus({ icon: "globe", name, detail: "URL" }, status), branches };
+  }
+  const [node, links] = await Promise.all([
+    queueNode(endpoint, signal),
+    optional(admin.links(parseArn(endpoint), signal)),
+  ]);
+  const consumers = links ? await consumersOf(links, signal) : [];
+  return { ...withStatus(node, status), branches: [...consumers, ...branches] };
+}
+
+export async function flowOfTopic(
+  topic: Resource,
+  subscriptions: SubscriptionDetails[],
+  signal: AbortSignal,
+): Promise<Flow> {
+  const isWell = (subscription: SubscriptionDetails) =>
+    Number(statusOfSubscription(subscription).tone === "good");
+  const worstFirst = subscriptions.toSorted((a, b) => isWell(a) - isWell(b));
+  return {
+    before: [],
+    subject: { ...topicNode(arnOf("sns", topic)), href: undefined },
+    after: await fewOf(worstFirst, (subscription) => subscriberNode(subscription, signal)),
+  };
+}
+
+export async function flowOfFunction(
+  name: string,
+  triggers: TriggerDetails[],
+  signal: AbortSignal,
+): Promise<Flow> {
+  const targets: (string | null | undefined)[] = [];
+  const before = await fewOf(triggers, async ({ kind, id, source }) => {
+    if (kind === "subscription") {
+      const topic = await optional(admin.topic(parseArn(source), signal));
+      targets.push(topic?.subscriptions.find(({ arn }) => arn === id)?.dead_letter_queue);
+      return topicNode(source);
+    }
+    const [node, links] = await Promise.all([
+      queueNode(source, signal),
+      optional(admin.links(parseArn(source), signal)),
+    ]);
+    targets.push(links?.dead_letter_queue);
+    return { ...node, branches: await fewOf(topicsOf(links), topicNode) };
+  });
+  const after = await deadLetterNodes(targets.sort(), signal);
+  return { before, subject: { icon: "function", name, detail: "Function" }, after };
+}

@@ -1,0 +1,43 @@
+import { updateMapping } from "../../api/aws";
+import type { TriggerDetails } from "../../api/types";
+import { functionName, parseArn } from "../../lib/resource";
+import { Button } from "../../ui/Button";
+import { FormDialog, openDialog } from "../../ui/Dialog";
+import { notify } from "../../ui/Toasts";
+import { Named } from "../queue/destructive";
+
+function MappingDialog({ mapping }: { mapping: TriggerDetails }) {
+  const queue = parseArn(mapping.source);
+  const name = functionName(mapping.function);
+  const isPausing = mapping.is_enabled;
+  const verb = isPausing ? "Pause" : "Resume";
+  const submit = async () => {
+    await updateMapping(queue, mapping.id, { Enabled: !isPausing });
+    notify(`${verb}d the mapping from ${queue.name} to ${name}.`);
+  };
+  return (
+    <FormDialog title={`${verb} the mapping`} submit={`${verb} mapping`} onSubmit={submit}>
+      <p>
+        <b>{name}</b> is {isPausing ? "no longer" : "again"} called with the messages of{" "}
+        <Named resource={queue} />.{" "}
+        {isPausing
+          ? "They wait in the queue until you resume the mapping, unless they expire or another consumer receives them."
+          : "This includes the messages that arrived during the pause."}
+      </p>
+    </FormDialog>
+  );
+}
+
+/** Pauses or resumes a mapping. */
+export function MappingButton({ mapping }: { mapping: TriggerDetails }) {
+  const verb = mapping.is_enabled ? "Pause" : "Resume";
+  return (
+    <Button
+      icon={mapping.is_enabled ? "pause" : "play"}
+      label={`${verb} the mapping of ${parseArn(mapping.source).name}`}
+      onClick={() => openDialog(<MappingDialog mapping={mapping} />)}
+    >
+      {verb}
+    </Button>
+  );
+}

@@ -1,0 +1,36 @@
+// The state of a mapping or a subscription in a word.
+import type { Delivery, SubscriptionDetails } from "../../api/types";
+import { count } from "../../lib/format";
+import type { Tone } from "../../ui/parts";
+
+export interface Status {
+  label: string;
+  tone: Tone;
+}
+
+const TONES = {
+  failing: "critical",
+  idle: "warning",
+  unassigned: "warning",
+  running: "good",
+  disabled: "warning",
+} as const;
+
+const PROBLEMS = {
+  unconfirmed: "unconfirmed",
+  no_queue: "queue missing",
+  forbidden: "denied by policy",
+  no_key: "key unavailable",
+  failing: "failing",
+  idle: "idle",
+};
+
+export function statusOfDelivery({ state }: Delivery): Status {
+  return { label: state === "disabled" ? "paused" : state, tone: TONES[state] };
+}
+
+export function statusOfSubscription({ problem, delivery, diagnosis }: SubscriptionDetails): Status {
+  if (problem) return { label: PROBLEMS[problem], tone: problem === "unconfirmed" ? "warning" : "critical" };
+  if (diagnosis?.dropped) return { label: `${count(diagnosis.dropped)} dropped`, tone: "critical" };
+  return delivery ? statusOfDelivery(delivery) : { label: "active", tone: "good" };
+}

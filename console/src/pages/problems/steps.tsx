@@ -1,0 +1,74 @@
+// The buttons that lead from a problem to its next step.
+import type { VNode } from "preact";
+import type { ResourceProblem } from "../../api/types";
+import { isFifo, parseArn } from "../../lib/resource";
+import { href, queueHref, topicHref } from "../../lib/routes";
+import { Button } from "../../ui/Button";
+import { openDialog } from "../../ui/Dialog";
+import { Icon } from "../../ui/Icon";
+import { ControlsDialog } from "../controls/ControlsDialog";
+import { ResumeDialog } from "../controls/pause";
+import { kindOf } from "./incidents";
+
+export type Step = { label: string } & ({ href: string } | { dialog: VNode });
+
+export function causesIn(deadLetterQueue?: string | null): Step[] {
+  if (!deadLetterQueue) return [];
+  return [{ label: "View the causes", href: queueHref(parseArn(deadLetterQueue), "causes") }];
+}
+
+/** Returns the steps for a problem, with the most likely one first. */
+export function stepsOf(problem: ResourceProblem): Step[] {
+  const resource = parseArn(problem.resource);
+  if (resource.service === "sns") return [{ label: "View the topic", href: topicHref(resource) }];
+  const messages = (label: string, params = {}) => ({ label, href: queueHref(resource, "messages", params) });
+  const kind = kindOf(problem);
+  switch (kind) {
+    case "dead-letters":
+      // There is no command if the dead letters have already been redriven.
+      return problem.command ? causesIn(problem.dead_letter_queue) : [];
+    case "holds-dead-letters":
+      return causesIn(problem.resource);
+    case "dead-letter-queue-missing":
+    case "dead-letter-queue-denied":
+      return [{ label: "Edit the redrive policy", href: queueHref(resource, "settings") }];
+    case "inactive-controls":
+      return [{ label: "View the tags", href: queueHref(resource, "settings") }];
+    case "paused":
+      return [{ label: "Resume", dialog: <ResumeDialog queue={resource} /> }];
+    case "limited":
+    case "queue-full":
+      return [{ label: "Edit the limits", dialog: <ControlsDialog queue={resource} /> }];
+    case "expiry-risk":
+      return [{ label: "View the settings", href: queueHref(resource, "settings") }];
+    case "failing-function":
+      return [{ label: "View the function", href: href("functions", { search: resource.name }) }];
+    case "hung-consumer":
+      return [messages("View the messages in flight", { state: "in-flight" })];
+  }
+  const { group_id: group, message_id: id } = problem;
+  const steps = [
+    ...(id ? [messages("View the message", { id })] : []),
+    ...(group && isFifo(resource) ? [messages("View the group", { group })] : []),
+  ];
+  return steps.length ? steps : [messages("View the messages")];
+}
+
+export function Steps({ steps }: { steps: Step[] }) {
+  return (
+    <div class="actions">
+      {steps.map((step) =>
+        "href" in step ? (
+          <a key={step.label} class="button" href={step.href}>
+            {step.label}
+            <Icon name="right" />
+          </a>
+        ) : (
+          <Button key={step.label} onClick={() => openDialog(step.dialog)}>
+            {step.label}
+          </Button>
+        ),
+      )}
+    </div>
+  );
+}

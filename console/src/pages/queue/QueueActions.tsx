@@ -1,0 +1,45 @@
+import type { VNode } from "preact";
+import type { QueueSummary } from "../../api/types";
+import type { Resource } from "../../lib/resource";
+import { Button } from "../../ui/Button";
+import { openDialog } from "../../ui/Dialog";
+import type { IconName } from "../../ui/Icon";
+import { type Action, Menu } from "../../ui/Menu";
+import { ControlsDialog } from "../controls/ControlsDialog";
+import { PauseDialog, ResumeDialog } from "../controls/pause";
+import { SendDialog } from "../messages/SendDialog";
+import { DeleteQueueDialog, PurgeDialog } from "./destructive";
+import { RedriveDialog } from "./RedriveDialog";
+
+function action(label: string, icon: IconName, dialog: VNode, isDestructive = false): Action {
+  return { label, icon, isDestructive, run: () => openDialog(dialog) };
+}
+
+/** The most likely action comes first, and the destructive ones are in a menu. */
+export function QueueActions({ queue, summary }: { queue: Resource; summary?: QueueSummary }) {
+  const send = action("Send message", "send", <SendDialog queue={queue} />);
+  const pause = action("Pause", "pause", <PauseDialog queue={queue} />);
+  const resume = action("Resume", "play", <ResumeDialog queue={queue} />);
+  const redrive = action("Redrive all", "redrive", <RedriveDialog queue={queue} />);
+  const isPaused = Boolean(summary?.controls?.paused);
+  const usual = summary?.is_dead_letter_queue ? redrive : send;
+  const buttons = isPaused ? [resume, usual] : usual === send ? [send, pause] : [redrive];
+  const others = [send, ...(isPaused ? [] : [pause])].filter((it) => !buttons.includes(it));
+  return (
+    <>
+      {buttons.map(({ label, icon, run }, index) => (
+        <Button key={label} icon={icon} kind={index ? undefined : "primary"} onClick={run}>
+          {label}
+        </Button>
+      ))}
+      <Menu
+        actions={[
+          ...others,
+          action("Edit delivery controls", "sliders", <ControlsDialog queue={queue} />),
+          action("Purge", "close", <PurgeDialog queue={queue} />, true),
+          action("Delete queue", "trash", <DeleteQueueDialog queue={queue} />, true),
+        ]}
+      />
+    </>
+  );
+}
