@@ -6,6 +6,7 @@
 //! | [`admin`] | The client for a node's admin API |
 //! | [`transport`] | The connection flags, and single HTTP requests |
 //! | [`credentials`] | The user's credentials, region and CA bundle |
+//! | [`controls`] | Interprets the values of delivery controls |
 //! | [`paths`] | Expands `~` in paths |
 //! | [`reference`](mod@reference) | Parses the name, URL or ARN of a queue or topic |
 //! | [`output`], [`table`] | Print results and errors |
@@ -14,6 +15,7 @@
 
 pub mod admin;
 pub mod aws;
+pub mod controls;
 pub mod credentials;
 mod error;
 pub mod output;

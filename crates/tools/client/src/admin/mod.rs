@@ -26,6 +26,8 @@ use crate::{Address, RequestError};
 
 const PORT_DEFAULT: u16 = 9325;
 const SQS_PORT_DEFAULT: u16 = 9324;
+/// The description of a 404 response without a body, which a node sends for an unknown route.
+const UNKNOWN_ROUTE: &str = "HTTP status 404";
 
 /// A client for one node's admin port, configured by the connection flags.
 #[derive(Clone, Debug, clap::Args)]
@@ -120,14 +122,23 @@ impl AdminClient {
         self.get("/session", TIMEOUT)
     }
 
-    /// Replaces the error for an unknown route or parameter if the node is an older version, which
-    /// is the case if it lacks `GET /session`.
+    /// Replaces the error for a route or parameter that the node does not know, because it is an
+    /// older version. The oldest versions, which lack `GET /session`, report this in other ways.
     pub fn explain_older_node(&self, error: RequestError) -> RequestError {
         let is_older = || {
             self.get_raw("/session", TIMEOUT)
                 .is_ok_and(|it| it.status == 404)
         };
         match error {
+            RequestError::InvalidResponse(_, reason) if reason == UNKNOWN_ROUTE => {
+                RequestError::OlderNode
+            }
+            RequestError::Rejected {
+                status: 400,
+                message,
+            } if message.contains("unknown parameter") || message.contains("unknown field") => {
+                RequestError::OlderNode
+            }
             RequestError::InvalidResponse(..) | RequestError::Rejected { status: 400, .. }
                 if is_older() =>
             {

@@ -29,6 +29,7 @@ use http::{Method, Request, Response};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use squorum_types::Region;
+use squorum_types::cause::ERROR_HEADER;
 use tokio::time::{Instant, sleep};
 
 pub use self::addresses::aws_region;
@@ -112,7 +113,22 @@ impl Client {
         action: &str,
         input: &Value,
     ) -> Result<T, CallError> {
-        let request = Request::post("/")
+        self.sqs_reporting(action, input, None).await
+    }
+
+    /// Like [`sqs`](Self::sqs), but also reports the error with which the messages have failed. Other
+    /// servers ignore the report.
+    pub async fn sqs_reporting<T: DeserializeOwned>(
+        &self,
+        action: &str,
+        input: &Value,
+        error: Option<&str>,
+    ) -> Result<T, CallError> {
+        let mut request = Request::post("/");
+        if let Some(error) = error {
+            request = request.header(ERROR_HEADER, percent_encode(error).to_string());
+        }
+        let request = request
             .header(CONTENT_TYPE, "application/x-amz-json-1.0")
             .header("x-amz-target", format!("AmazonSQS.{action}"))
             .body(input.to_string().into());

@@ -138,7 +138,7 @@ enum Route {
         sns: Address,
         lambda: Address,
     },
-    /// One node that serves every API at the given path.
+    /// One node that serves every API except Lambda at the given path.
     Node(Address, Uri),
     /// The nodes of one cluster, in order of preference.
     Failover(Vec<Address>),
@@ -187,6 +187,8 @@ impl Network {
     async fn route(&self, mut call: Call) -> Result<Response<Bytes>, CallError> {
         let endpoint = match &self.route {
             Route::Failover(endpoints) => return self.fail_over(endpoints, &call).await,
+            // Lambda selects the action by the path, so its requests keep their own.
+            Route::Node(address, _) if call.service == Service::Lambda => address,
             Route::Node(address, path) => {
                 *call.request.uri_mut() = path.clone();
                 address
