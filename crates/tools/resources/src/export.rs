@@ -1,10 +1,14 @@
 //! Reads the definitions at an endpoint into the model.
 
 use std::collections::BTreeSet;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde_json::Value;
 use squorum_client::aws::Client;
+use squorum_client::controls::is_ended_pause;
 use squorum_functions::mask_secrets;
+use squorum_types::Timestamp;
+use squorum_types::controls::{Control, PREFIX};
 
 use crate::model::{Kind, Resources, Settings, Topic, mapping_name, subscription_name};
 use crate::plan::topics_by_queue;
@@ -85,6 +89,7 @@ pub async fn export(client: &Client, options: ExportOptions) -> Result<Export, R
         }
         export.resources.mappings.sort_by_cached_key(mapping_name);
     }
+    export.remove_inactive_controls();
     export.remove_dangling_references();
     export.remove_implied_statements();
     Ok(export)
@@ -166,6 +171,28 @@ impl Export {
             settings,
             subscriptions,
         })
+    }
+
+    /// Removes the pauses that have ended, and the reserved tags that hold no valid control.
+    fn remove_inactive_controls(&mut self) {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH);
+        let now = Timestamp(now.unwrap_or_default().as_millis() as u64);
+        for (name, queue) in &mut self.resources.queues {
+            if is_ended_pause(Control::Paused, queue.text("paused"), now) {
+                queue.remove("paused");
+            }
+            let Some(Value::Object(mut tags)) = queue.remove("tags") else {
+                continue;
+            };
+            let reserved = tags.keys().filter(|key| key.starts_with(PREFIX));
+            self.warnings.extend(reserved.map(|key| {
+                format!("the tag {key} of queue {name} was left out, because it is not a valid delivery control")
+            }));
+            tags.retain(|key, _| !key.starts_with(PREFIX));
+            if !tags.is_empty() {
+                queue.set("tags", tags);
+            }
+        }
     }
 
     /// Removes the references to queues that were deleted, because they could not be applied.

@@ -47,7 +47,7 @@ impl Target {
                 &self.client,
                 &it.name,
                 &urls[&it.name],
-                it.declared.has("tags"),
+                it.declared.has("tags") || it.declared.controls().next().is_some(),
             )
         }));
         let found = read_all(reads).await?;

@@ -6,7 +6,7 @@ use squorum_topics::FilterPolicy;
 use squorum_types::limits;
 
 use super::values::with_examples;
-use crate::model::{ENDPOINT_KEYS, Kind, Resources, Settings, is_empty, is_fifo};
+use crate::model::{ENDPOINT_KEYS, Kind, Resources, Settings, control, is_empty, is_fifo};
 use crate::plan;
 use crate::policy::one_or_more;
 use crate::scope::Scope;
@@ -42,7 +42,14 @@ fn queue(name: &str, it: &Settings) -> Vec<Rule> {
         !is_empty(it.get("redrive-source-queues")),
     );
     let is_per_group = it.text("fifo-throughput-limit") == "perMessageGroupId";
+    let tags = it.get("tags").as_object().map_or(0, |tags| tags.len());
+    let controls = it.controls().filter(|it| !control::is_off(it)).count();
     vec![
+        (
+            tags + controls > limits::TAGS_MAX,
+            "tags",
+            "a queue can have at most 50 tags, and each delivery control counts as one",
+        ),
         (
             !dead.is_empty() && !it.has("max-receive-count"),
             "dead-letter-queue",

@@ -5,6 +5,7 @@
 use std::path::Path;
 
 use serde_json::{Value, json};
+use squorum_types::controls::Control;
 
 use crate::model::{ENDPOINT_KEYS, Field, Kind, Type};
 
@@ -70,6 +71,10 @@ fn row(field: &Field) -> String {
         Type::Document(_) => "Document".to_owned(),
         Type::Patterns => "List of documents".to_owned(),
         Type::Tags => "Table of strings".to_owned(),
+        Type::Control(Control::Paused) => "Boolean or RFC 3339 time".to_owned(),
+        Type::Control(Control::MaxInFlight) => "1 to 120000, or `off`".to_owned(),
+        Type::Control(Control::MaxMessages) => "1 to 4294967295, or `off`".to_owned(),
+        Type::Control(Control::RetryDelay | Control::MaxRate) => "String or `off`".to_owned(),
     };
     let default = if field.default.is_empty() {
         String::new()
@@ -162,6 +167,14 @@ fn property(field: &Field) -> Value {
         Type::Tags => {
             json!({"type": "object", "additionalProperties": {"type": "string"}, "maxProperties": 50})
         }
+        Type::Control(Control::Paused) => json!({"type": ["boolean", "string"]}),
+        Type::Control(Control::MaxInFlight) => {
+            json!({"type": ["integer", "string"], "minimum": 1, "maximum": 120_000})
+        }
+        Type::Control(Control::MaxMessages) => {
+            json!({"type": ["integer", "string"], "minimum": 1, "maximum": u32::MAX})
+        }
+        Type::Control(Control::RetryDelay | Control::MaxRate) => json!({"type": "string"}),
     };
     schema["description"] = description(field).into();
     if !field.default.is_empty() {

@@ -143,3 +143,36 @@ fn both_formats_preserve_unusual_text() {
         );
     }
 }
+
+#[test]
+fn every_notation_of_a_control_gives_the_same_setting() {
+    let read = |line: &str| parse("file", format!("[queues.a]\n{line}").as_bytes()).unwrap();
+    for (one, other) in [
+        (
+            "retry-delay = 'min=60s'",
+            "retry-delay = 'factor=2 max=15m min=1m'",
+        ),
+        (
+            "paused = '2030-01-01T01:00:00+01:00'",
+            "paused = '2030-01-01T00:00:00Z'",
+        ),
+        ("paused = false", "paused = 'off'"),
+        ("max-rate = ''", "max-rate = 'off'"),
+        ("max-in-flight = 20", "max-in-flight = '20'"),
+    ] {
+        assert_eq!(read(one), read(other));
+        let written = to_toml(&read(one));
+        assert_eq!(parse("file", written.as_bytes()).unwrap(), read(one));
+    }
+}
+
+#[test]
+fn an_invalid_or_misplaced_control_is_a_mistake() {
+    assert_mistake("[queues.a]\nmax-rate = 14", 2, "max-rate");
+    assert_mistake("[queues.a]\nmax-in-flight = 0", 2, "max-in-flight");
+    assert_mistake("[queues.a]\npaused = 'soon'", 2, "paused");
+    let tag = "[queues.a]\ntags.'squorum:control:max-rate' = '14/s'";
+    assert_mistake(tag, 2, "did you mean `max-rate`?");
+    let tags = String::from_iter((0..50).map(|it| format!("tags.t{it} = ''\n")));
+    assert_mistake(&format!("[queues.a]\n{tags}paused = true"), 2, "50 tags");
+}

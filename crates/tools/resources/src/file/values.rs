@@ -3,17 +3,18 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 use squorum_aws::documents;
 use squorum_functions::{EventFilter, FunctionArn};
 use squorum_policy::{Policy, PolicyKind};
 use squorum_topics::FilterPolicy;
+use squorum_types::controls::{Control, OFF, PREFIX};
 use squorum_types::duration::parse_seconds;
 use squorum_types::{AccountId, QueueArn, Region, limits};
 
 use super::json;
 use super::nearest::{excerpt, suggestion};
-use crate::model::{Document, Field, Kind, Type, is_empty};
+use crate::model::{Document, Field, Kind, Type, control, is_empty};
 use crate::scope::{ACCOUNT, REGION, Scope, is_scoped};
 
 /// Returns the value for the model, or a description of the problem that starts with the key.
@@ -85,13 +86,22 @@ pub(super) fn read(
             within(all.iter().map(pattern).collect())
         }
         (Type::Patterns, _) => expected("a list of at most 10 patterns"),
-        (Type::Tags, Value::Object(tags)) if tags.len() <= limits::TAGS_MAX => within(
-            tags.iter()
-                .try_for_each(|(name, it)| check_tag(name, it))
-                .map(|()| value.clone()),
-        ),
+        (Type::Tags, Value::Object(tags)) if tags.len() <= limits::TAGS_MAX => {
+            within(check_tags(owner, tags).map(|()| value.clone()))
+        }
         (Type::Tags, _) => expected("a table of at most 50 tags"),
+        (Type::Control(control), _) => control_value(*control, &value),
     }
+}
+
+fn control_value(control: Control, value: &Value) -> Result<Value, String> {
+    let text = match value {
+        Value::String(text) if text.is_empty() => OFF.to_owned(),
+        Value::String(text) => text.clone(),
+        other => other.to_string(),
+    };
+    let parsed = control::parse(control, &text);
+    parsed.map_err(|error| format!("{} {error}, but is {}", control.name(), describe(value)))
 }
 
 fn seconds(key: &str, value: &Value, range: &RangeInclusive<i64>) -> Result<Value, String> {
@@ -180,7 +190,7 @@ fn queue(value: &Value, queues: &BTreeSet<String>) -> Result<Value, String> {
 /// Accepts a JSON document as a table or as a string. An empty string stands for an empty table.
 fn document(value: &Value) -> Result<Value, String> {
     let parsed = match value {
-        Value::String(text) if text.is_empty() => Value::Object(serde_json::Map::new()),
+        Value::String(text) if text.is_empty() => Value::Object(Map::new()),
         Value::String(text) => {
             let root = json::parse(text)
                 .map_err(|it| format!("{} on line {} of the string", it.message, it.line))?;
@@ -239,6 +249,19 @@ fn pattern(value: &Value) -> Result<Value, String> {
         Ok(_) if text.chars().count() <= 4_096 => Ok(pattern),
         _ => Err(format!("{} is not a valid filter pattern", excerpt(&text))),
     }
+}
+
+fn check_tags(owner: Kind, tags: &Map<String, Value>) -> Result<(), String> {
+    let reserved = tags.keys().find_map(|key| key.strip_prefix(PREFIX));
+    if let Some(name) = reserved.filter(|_| owner == Kind::Queue) {
+        return Err(format!(
+            "the prefix of `{PREFIX}{}` is reserved for delivery controls, which have their own \
+             keys outside tags{}",
+            excerpt(name),
+            suggestion(name, Control::ALL.map(Control::name))
+        ));
+    }
+    tags.iter().try_for_each(|(name, it)| check_tag(name, it))
 }
 
 fn check_tag(name: &str, value: &Value) -> Result<(), String> {

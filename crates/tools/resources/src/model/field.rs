@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 
 use serde_json::Value;
+use squorum_types::controls::Control;
 
 #[derive(Debug)]
 pub struct Field {
@@ -39,6 +40,8 @@ pub enum Type {
     /// A list of event filter patterns.
     Patterns,
     Tags,
+    /// A delivery control, which is stored as a tag of the queue.
+    Control(Control),
 }
 
 /// The kinds of JSON document that a setting can hold.
@@ -90,6 +93,7 @@ impl Field {
                 .map(Value::from),
             Type::Integer(_) | Type::Seconds(_) => text.trim().parse::<i64>().ok().map(Value::from),
             Type::Document(_) => serde_json::from_str(text).ok(),
+            Type::Control(control) => super::control::parse(control, text).ok(),
             _ => None,
         };
         parsed.unwrap_or_else(|| text.into())

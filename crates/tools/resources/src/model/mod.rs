@@ -3,6 +3,7 @@
 //! Each kind of resource has one table of [`Field`]s. Parsing, the JSON Schema, exporting and
 //! comparing all follow these tables, so a new attribute needs only a new row.
 
+pub(crate) mod control;
 mod field;
 mod mapping;
 mod queue;
@@ -73,6 +74,13 @@ impl Settings {
         kind.fields()
             .iter()
             .filter_map(|field| Some((field, self.0.get(field.key)?)))
+    }
+
+    /// Returns the values of the delivery controls that are present.
+    pub(crate) fn controls(&self) -> impl Iterator<Item = &Value> {
+        let fields = self.fields(Kind::Queue);
+        let controls = fields.filter(|(field, _)| matches!(field.value, Type::Control(_)));
+        controls.map(|(_, value)| value)
     }
 }
 

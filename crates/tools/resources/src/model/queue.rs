@@ -1,5 +1,6 @@
 //! The settings of a queue.
 
+use squorum_types::controls::Control;
 use squorum_types::limits;
 
 use super::field::{Document, Field, Type, field};
@@ -115,6 +116,41 @@ pub(super) static FIELDS: &[Field] = &[
         Type::Document(Document::AccessPolicy),
         "Access policy of the queue.",
     ),
+    field(
+        "retry-delay",
+        "",
+        Type::Control(Control::RetryDelay),
+        "Backoff after a failed delivery, such as `min=1s max=10m factor=2`.",
+    )
+    .or("off"),
+    field(
+        "paused",
+        "",
+        Type::Control(Control::Paused),
+        "Whether deliveries are stopped, or the time until which they are stopped.",
+    )
+    .or("false"),
+    field(
+        "max-rate",
+        "",
+        Type::Control(Control::MaxRate),
+        "Maximum rate of deliveries, such as `14/s`, `100/m` or `5000/h burst=50`.",
+    )
+    .or("off"),
+    field(
+        "max-in-flight",
+        "",
+        Type::Control(Control::MaxInFlight),
+        "Maximum number of messages in flight.",
+    )
+    .or("off"),
+    field(
+        "max-messages",
+        "",
+        Type::Control(Control::MaxMessages),
+        "Maximum number of messages in the queue, above which sends fail.",
+    )
+    .or("off"),
     field(
         "tags",
         "",

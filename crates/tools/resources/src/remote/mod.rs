@@ -2,6 +2,7 @@
 
 mod attributes;
 pub(crate) mod mappings;
+mod queue_tags;
 pub(crate) mod queues;
 pub(crate) mod roles;
 pub(crate) mod subscriptions;

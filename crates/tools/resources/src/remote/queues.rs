@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use squorum_client::aws::{CallError, Client};
 
 use super::attributes::{self, Attributes};
-use super::{Existing, PAGES_MAX, RequestFailed, failed, too_many_pages};
+use super::{Existing, PAGES_MAX, RequestFailed, failed, queue_tags, too_many_pages};
 use crate::model::{Kind, Settings, is_fifo};
 use crate::policy::one_or_more;
 
@@ -49,7 +49,8 @@ pub(crate) async fn url(client: &Client, name: &str) -> Result<String, RequestFa
     url_in(&output, "GetQueueUrl")
 }
 
-/// Reads a queue. Its tags are read only on request, because that needs a further permission.
+/// Reads a queue. Its tags and controls are read only on request, because that needs a further
+/// permission.
 pub(crate) async fn read(
     client: &Client,
     name: &str,
@@ -64,7 +65,7 @@ pub(crate) async fn read(
     let mut settings = attributes::to_settings(Kind::Queue, is_fifo(name), &reported);
     if with_tags {
         let output = call(client, "ListQueueTags", name, json!({"QueueUrl": url})).await?;
-        attributes::set_tags(&mut settings, &output["Tags"]);
+        queue_tags::store(&mut settings, &output["Tags"]);
     }
     let arn = reported.get("QueueArn").cloned().unwrap_or_default();
     Ok(Existing {
@@ -86,8 +87,9 @@ pub(crate) async fn create(
         attributes.insert("FifoQueue".to_owned(), "true".to_owned());
     }
     let mut input = json!({"QueueName": name, "Attributes": attributes});
-    if keys.contains(&"tags") {
-        input["tags"] = settings.get("tags").clone();
+    let (tags, _) = queue_tags::changes(settings, &keys);
+    if !tags.is_empty() {
+        input["tags"] = tags.into();
     }
     url_in(
         &call(client, "CreateQueue", name, input).await?,
@@ -107,14 +109,15 @@ pub(crate) async fn update(
         let input = json!({"QueueUrl": url, "Attributes": attributes});
         call(client, "SetQueueAttributes", name, input).await?;
     }
-    if keys.contains(&"tags") {
-        call(
-            client,
-            "TagQueue",
-            name,
-            json!({"QueueUrl": url, "Tags": settings.get("tags")}),
-        )
-        .await?;
+    let (tags, removed) = queue_tags::changes(settings, keys);
+    if !tags.is_empty() {
+        let input = json!({"QueueUrl": url, "Tags": tags});
+        call(client, "TagQueue", name, input).await?;
+    }
+    // This comes last, so that a queue is resumed only when its new limits are in effect.
+    if !removed.is_empty() {
+        let input = json!({"QueueUrl": url, "TagKeys": removed});
+        call(client, "UntagQueue", name, input).await?;
     }
     Ok(())
 }
