@@ -34,6 +34,18 @@ pub(crate) struct ContentFilter {
     /// Select only messages that have this message attribute or system attribute (can be repeated)
     #[arg(long = "attribute", value_name = "NAME=VALUE", value_parser = parse_pair)]
     pub(crate) attributes: Vec<(String, String)>,
+
+    /// Select only dead letters that have this cause, as listed by `squorum queue causes`
+    #[arg(long, value_name = "ID", value_parser = parse_cause)]
+    pub(crate) cause: Option<String>,
+}
+
+/// Parses the ID of a cause. An empty one usually comes from an unset shell variable.
+pub(crate) fn parse_cause(text: &str) -> Result<String, &'static str> {
+    match text.is_empty() {
+        true => Err("must be an ID from `squorum queue causes`"),
+        false => Ok(text.to_owned()),
+    }
 }
 
 impl ContentFilter {
@@ -56,7 +68,8 @@ impl ContentFilter {
         let body = self.body.iter().map(|text| ("body".to_owned(), text));
         let attributes = self.attributes.iter();
         let attributes = attributes.map(|(name, value)| (format!("attribute.{name}"), value));
-        let all = body.chain(attributes);
+        let cause = self.cause.iter().map(|id| ("cause".to_owned(), id));
+        let all = body.chain(attributes).chain(cause);
         all.map(|(name, value)| format!("&{}={}", percent_encode(&name), percent_encode(value)))
             .collect()
     }
@@ -69,6 +82,7 @@ impl ContentFilter {
             .map(|text| format!("body contains {text:?}"));
         let attributes = self.attributes.iter();
         let attributes = attributes.map(|(name, value)| format!("{name:?} is {value:?}"));
-        body.chain(attributes).collect()
+        let cause = self.cause.iter().map(|id| format!("the cause is {id:?}"));
+        body.chain(attributes).chain(cause).collect()
     }
 }

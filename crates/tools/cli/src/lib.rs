@@ -22,6 +22,7 @@ mod new_profile;
 mod node;
 mod node_names;
 mod outgoing;
+mod pages;
 mod policy;
 mod progress;
 mod queue;
@@ -45,7 +46,7 @@ use clap::Subcommand;
 
 pub use self::confirm::accept_yes;
 pub use self::connection_flags::move_connection_flags;
-pub use self::function::FunctionListArguments;
+pub use self::function::{FunctionListArguments, FunctionPauseArguments};
 pub use self::shell::ShellCommand;
 
 #[derive(Debug, Subcommand)]

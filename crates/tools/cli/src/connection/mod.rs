@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use squorum_admin_api::session::{AWS_PATH, AuthenticationMode};
 use squorum_client::admin::AdminClient;
-use squorum_client::aws::{CallError, Client, Element, Service};
+use squorum_client::aws::{CallError, Client, Element, Service, aws_region};
 use squorum_client::credentials::Signer;
 use squorum_client::transport::{CONNECTION_HEADING, TlsArguments, parse_endpoint};
 use squorum_client::{Address, RequestError, block_on};
@@ -70,6 +70,11 @@ impl Connection {
         self.endpoint_url.is_none()
     }
 
+    /// Returns `true` if the user named a host of Amazon SQS.
+    pub(crate) fn is_aws(&self) -> bool {
+        self.endpoint_url.as_ref().and_then(aws_region).is_some()
+    }
+
     /// Returns the account in which the user's requests create and look up names.
     pub(crate) fn own_account(&self) -> Result<AccountId, RequestError> {
         if self.endpoint_url.is_none() {
@@ -87,7 +92,8 @@ impl Connection {
         })
     }
 
-    fn call<T>(
+    /// Makes a request in the account and region of `resource`.
+    pub(crate) fn call<T>(
         &self,
         resource: &Resource,
         action: &str,

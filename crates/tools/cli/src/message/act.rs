@@ -1,9 +1,12 @@
 //! Submits the positions of messages, and retries those whose outcome is unknown.
 
+use std::time::{Duration, Instant};
+
 use serde::Serialize;
 use squorum_admin_api::message_actions::{
     MessageOutcome, MessageResults, MessageSelection, POSITIONS_MAX,
 };
+use squorum_admin_api::messages::{Message, MessageState};
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
 use squorum_client::transport::TIMEOUT;
@@ -37,6 +40,14 @@ impl Verb {
         }
     }
 
+    /// Returns `false` for a message that a filter must not select. A release ends a retry delay,
+    /// but not the delay of a message that has never been received.
+    pub(super) fn applies_to(self, message: &Message) -> bool {
+        let receives = message.attributes.get("ApproximateReceiveCount");
+        let is_new = receives.is_none_or(|it| it == "0");
+        !(self == Verb::Release && is_new && message.state == Some(MessageState::Delayed))
+    }
+
     /// Returns the outcome of repeating an action that has already taken effect.
     fn repeated(self) -> MessageOutcome {
         match self {
@@ -52,6 +63,8 @@ pub(super) struct Action {
     pub(super) queue: Resource,
     pub(super) include_in_flight: bool,
     pub(super) destination: Option<Resource>,
+    /// Maximum number of messages per second.
+    pub(super) rate: Option<u16>,
 }
 
 #[derive(Debug, Serialize)]
@@ -96,11 +109,16 @@ impl Action {
             .map(|it| outcome(&it.id, MessageOutcome::Retry));
         let mut results = Vec::from_iter(unknown);
         let mut progress = Progress::new("Processed");
-        let batches = messages
-            .chunks(POSITIONS_MAX)
-            .zip(results.chunks_mut(POSITIONS_MAX));
+        let size = self.rate.map_or(POSITIONS_MAX, usize::from);
+        let size = size.clamp(1, POSITIONS_MAX);
+        let batches = messages.chunks(size).zip(results.chunks_mut(size));
+        let mut due = Instant::now();
         for (index, (batch, results)) in batches.enumerate() {
-            progress.set((index * POSITIONS_MAX) as u64, Some(messages.len() as u64));
+            progress.set((index * size) as u64, Some(messages.len() as u64));
+            if let Some(rate) = self.rate {
+                std::thread::sleep(due.saturating_duration_since(Instant::now()));
+                due = Instant::now() + Duration::from_secs(size as u64) / u32::from(rate.max(1));
+            }
             match self.submit(admin, batch, results) {
                 Ok(()) => continue,
                 Err(failure) if index == 0 && results.iter().all(Outcome::is_untouched) => {

@@ -15,6 +15,7 @@ mod select;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use squorum_admin_api::messages::Message;
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
 use squorum_client::output::{Output, OutputArguments, count, print_result};
@@ -33,12 +34,14 @@ Find the IDs of messages with `squorum queue peek`. The exit code is 1 if any se
 const DELETE_EXAMPLES: &str = "\
 Examples:
   squorum message delete jobs 7dad9613-ce0b-4fb1-8f95-6af628cee6d5 --include-in-flight
-  squorum message delete jobs --all --attribute kind=test";
+  squorum message delete jobs --all --attribute kind=test
+  squorum message delete jobs-dead --cause 3f9a1c07b2";
 
 const RELEASE_EXAMPLES: &str = "\
 Examples:
   squorum message release jobs 7dad9613-ce0b-4fb1-8f95-6af628cee6d5
-  squorum message release jobs --all --yes";
+  squorum message release jobs --all --yes
+  squorum message release jobs --all --state delayed";
 
 const REDRIVE_EXAMPLES: &str = "\
 Examples:
@@ -70,10 +73,13 @@ enum MessageCommand {
         #[arg(long)]
         include_in_flight: bool,
     },
-    /// Make messages that are in flight visible again
+    /// Make messages that are in flight visible again, or end their retry delay
+    ///
+    /// With --all, this selects the messages in flight. Add --state delayed to select those that
+    /// are waiting for the queue's retry delay instead.
     #[command(after_help = RELEASE_EXAMPLES)]
     Release(SelectArguments),
-    /// Move messages back to their source queue, or to another queue
+    /// Move messages back to their source queue or subscription, or to another queue
     ///
     /// Each message moves exactly once, even if a node fails. In a FIFO queue, a message can move
     /// only after the earlier messages of its group.
@@ -82,7 +88,8 @@ enum MessageCommand {
         #[command(flatten)]
         select: SelectArguments,
 
-        /// Queue to move the messages to [default: the queue that each was dead-lettered from]
+        /// Queue to move the messages to [default: the queue or subscription that each was
+        /// dead-lettered from]
         #[arg(long, value_name = "QUEUE")]
         destination: Option<String>,
 
@@ -145,17 +152,20 @@ fn act_on(
         destination: destination
             .map(|it| queue.neighbor(connection, it))
             .transpose()?,
+        rate: None,
         queue,
     };
     let state = select.state.unwrap_or(match verb {
         Verb::Release => StateFilter::InFlight,
         Verb::Delete | Verb::Redrive => StateFilter::All,
     });
-    let selection = match select.all {
-        true => select::matching(admin, &action.queue, state, &select.content)?,
+    let is_filtered = select.all || select.content.cause.is_some();
+    let is_wanted = |message: &Message| verb.applies_to(message);
+    let selection = match is_filtered {
+        true => select::matching(admin, &action.queue, state, &select.content, is_wanted)?,
         false => select::by_ids(admin, &action.queue, &select.ids)?,
     };
-    if select.all && !selection.messages.is_empty() {
+    if is_filtered && !selection.messages.is_empty() {
         select.confirm.ask(&action.queue, || {
             let mut conditions = select.content.describe();
             if state != StateFilter::All {
@@ -172,24 +182,22 @@ fn act_on(
     report::print(&action, action.apply(admin, selection)?, output)
 }
 
-/// Moves the messages that were dead-lettered from `source`, and leaves those of other queues.
-pub(crate) fn redrive_from(
+/// Moves the visible messages of `queue` that match `filter`, at most `rate` per second.
+pub(crate) fn redrive_matching(
     admin: &AdminClient,
-    dead_letter_queue: &Resource,
-    source: &Resource,
+    queue: &Resource,
+    filter: &ContentFilter,
     destination: Option<Resource>,
+    rate: Option<u16>,
     output: Output,
 ) -> Result<String, RequestError> {
-    let filter = ContentFilter {
-        body: None,
-        attributes: vec![("DeadLetterQueueSourceArn".to_owned(), source.arn())],
-    };
-    let selection = select::matching(admin, dead_letter_queue, StateFilter::Visible, &filter)?;
+    let selection = select::matching(admin, queue, StateFilter::Visible, filter, |_| true)?;
     let action = Action {
         verb: Verb::Redrive,
-        queue: dead_letter_queue.clone(),
+        queue: queue.clone(),
         include_in_flight: false,
         destination,
+        rate,
     };
     report::print(&action, action.apply(admin, selection)?, output)
 }

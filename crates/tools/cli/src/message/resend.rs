@@ -77,6 +77,7 @@ pub(super) fn run(
         queue,
         include_in_flight: true,
         destination: None,
+        rate: None,
     };
     let selection = Selection {
         messages: vec![selected],

@@ -7,21 +7,16 @@ use clap::Args;
 use squorum_admin_api::messages::{LIMIT, Message, MessagesPage};
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
-use squorum_client::output::count;
-use squorum_client::transport::{TIMEOUT, percent_encode};
 
-use crate::backoff::retry;
 use crate::confirm::ConfirmArguments;
 use crate::filter::{ContentFilter, StateFilter};
 use crate::message_id::IdPrefix;
-use crate::progress::Progress;
+use crate::pages::{self, stop_if};
 use crate::reference::QueueNameArguments;
 use crate::resource::Resource;
 
 /// Maximum number of messages that one command handles. Their positions are kept in memory.
 const SELECTED_MAX: usize = 1_000_000;
-/// Maximum number of pages in one scan, in case a queue grows as fast as it is read.
-const PAGES_MAX: usize = 100_000;
 
 #[derive(Debug, Args)]
 pub(super) struct SelectArguments {
@@ -29,11 +24,12 @@ pub(super) struct SelectArguments {
     pub(super) queue: QueueNameArguments,
 
     /// IDs of the messages, or their first eight characters
-    #[arg(value_name = "ID", required_unless_present = "all")]
-    #[arg(conflicts_with_all = ["all", "state", "body", "attributes"])]
+    #[arg(value_name = "ID", required_unless_present_any = ["all", "cause"])]
+    #[arg(conflicts_with_all = ["all", "state", "body", "attributes", "cause"])]
     pub(super) ids: Vec<String>,
 
-    /// Select all messages that match --state, --body and --attribute, and ask for confirmation
+    /// Select all messages that match --state, --body, --attribute and --cause, and ask for
+    /// confirmation. --cause implies this flag.
     #[arg(long)]
     pub(super) all: bool,
 
@@ -137,11 +133,13 @@ pub(super) fn one(
     found.ok_or_else(missing)
 }
 
+/// Returns the messages that match `state` and `content`, and for which `is_wanted` returns `true`.
 pub(super) fn matching(
     admin: &AdminClient,
     queue: &Resource,
     state: StateFilter,
     content: &ContentFilter,
+    is_wanted: impl Fn(&Message) -> bool,
 ) -> Result<Selection, RequestError> {
     let (mut messages, mut seen) = (Vec::new(), BTreeSet::new());
     let query = format!("&state={}{}", state.name(), content.query());
@@ -151,7 +149,7 @@ pub(super) fn matching(
         };
         let selected = Selected::of(&message)?;
         // A message that changes its state during the scan can appear twice.
-        if seen.insert(selected.position.clone()) {
+        if is_wanted(&message) && seen.insert(selected.position.clone()) {
             messages.push(selected);
         }
         Ok(stop_if(messages.len() >= SELECTED_MAX))
@@ -168,13 +166,6 @@ pub(super) fn matching(
         missing: Vec::new(),
         incomplete,
     })
-}
-
-fn stop_if(condition: bool) -> ControlFlow<()> {
-    match condition {
-        true => ControlFlow::Break(()),
-        false => ControlFlow::Continue(()),
-    }
 }
 
 /// Returns the complete IDs that `texts` stand for, and the short IDs that match no message. A short ID
@@ -222,22 +213,8 @@ fn scan(
     mut visit: impl FnMut(Found) -> Result<ControlFlow<()>, RequestError>,
 ) -> Result<Option<String>, RequestError> {
     let first = format!("{}{query}&limit={}", queue.path("/messages"), LIMIT.end());
-    let (mut path, mut progress) = (first.clone(), Progress::new("Searched"));
-    let (mut scanned, mut unreadable) = (0, 0);
-    for index in 0..PAGES_MAX {
-        let fetch = || admin.get::<MessagesPage>(&path, TIMEOUT);
-        let page = match fetch() {
-            // A node that has never responded is more likely a wrong address than a restart.
-            Err(error @ RequestError::Connect(..)) if index == 0 => Err(error),
-            Err(error) if error.is_transient() => retry(fetch),
-            result => result,
-        };
-        let page = page.map_err(|error| match error {
-            RequestError::Rejected { status: 404, .. } => queue.missing(Some(admin)),
-            other => admin.explain_older_node(other),
-        })?;
-        (scanned, unreadable) = (scanned + page.scanned, unreadable + page.unreadable.len());
-        let unreadable_messages = page.unreadable.into_iter().filter_map(|it| {
+    let result = pages::for_each(admin, &first, |page: MessagesPage| {
+        let unreadable = page.unreadable.into_iter().filter_map(|it| {
             Some(Found::Unreadable(Selected {
                 id: it.message_id?,
                 position: it.position?,
@@ -245,21 +222,12 @@ fn scan(
             }))
         });
         let messages = page.messages.into_iter().map(Box::new).map(Found::Readable);
-        for found in messages.chain(unreadable_messages) {
+        for found in messages.chain(unreadable) {
             if visit(found)?.is_break() {
-                return Ok(None);
+                return Ok(ControlFlow::Break(()));
             }
         }
-        let Some(token) = page.next_token else {
-            let skipped = count(unreadable, "message");
-            return Ok((unreadable > 0).then(|| {
-                format!("{skipped} could not be read; `squorum queue peek` shows the reason")
-            }));
-        };
-        path = format!("{first}&token={}", percent_encode(&token));
-        progress.set(scanned as u64, None);
-    }
-    Ok(Some(
-        "the search did not reach the end of the queue".to_owned(),
-    ))
+        Ok(ControlFlow::Continue(()))
+    });
+    result.map_err(|error| queue.explain_scan_error(admin, error))
 }

@@ -7,6 +7,8 @@ use serde_json::{Value, json};
 use squorum_client::RequestError;
 use squorum_client::output::Output;
 
+use super::control_flags::ControlArguments;
+use super::controls::{self, Change, Effect};
 use super::settings::SettingsArguments;
 use crate::connection::Connection;
 use crate::input::parse_pair;
@@ -17,6 +19,7 @@ const EXAMPLES: &str = "\
 Examples:
   squorum queue create jobs-dead --retention 14d
   squorum queue create jobs --dead-letter-queue jobs-dead --tag team=billing
+  squorum queue create emails --retry-delay min=1s --max-rate 14/s
   squorum queue create orders.fifo --content-based-deduplication";
 
 #[derive(Debug, Args)]
@@ -35,6 +38,9 @@ pub(super) struct CreateArguments {
     /// Deduplicate within each group of a FIFO queue, which spreads the groups over partitions
     #[arg(long, help_heading = "Attributes")]
     high_throughput: bool,
+
+    #[command(flatten)]
+    controls: ControlArguments,
 }
 
 pub(super) fn run(
@@ -64,13 +70,26 @@ pub(super) fn run(
         )));
     }
     let mut input = json!({"QueueName": queue.name, "Attributes": attributes});
-    if !arguments.tags.is_empty() {
-        input["tags"] = json!(BTreeMap::from_iter(arguments.tags.iter().cloned()));
+    let changes = arguments.controls.changes();
+    let tags = tags(arguments, &changes)?;
+    if !tags.is_empty() {
+        input["tags"] = json!(tags);
     }
-    let existed = output == Output::Text && exists(connection, &queue);
+    let existed = (output == Output::Text || !changes.is_empty()) && exists(connection, &queue);
     let result = connection.sqs::<Value>(&queue, "CreateQueue", &input);
     let mut result =
         result.map_err(|error| arguments.settings.explain(connection, &queue, error))?;
+    // `CreateQueue` neither compares nor changes the controls of an existing queue.
+    match controls::check(connection, &queue, &changes) {
+        Effect::Missing(names) if existed => {
+            return Err(RequestError::Other(format!(
+                "the queue {queue} already exists with another {names}; change the existing queue \
+                 with `squorum queue set`"
+            )));
+        }
+        Effect::Missing(names) => return Err(controls::ignored(connection, &queue, &names)),
+        Effect::Confirmed | Effect::Unknown => {}
+    }
     result["QueueArn"] = queue.arn().into();
     output.choose(&result, || {
         let headline = match existed {
@@ -81,6 +100,22 @@ pub(super) fn run(
         let (name, arn) = (queue.qualified(), queue.arn());
         format!("{headline}\n  Full name: {name}\n  ARN:       {arn}\n  URL:       {url}")
     })
+}
+
+/// Returns the tags of the new queue, including those that hold its controls.
+fn tags(
+    arguments: &CreateArguments,
+    changes: &[Change],
+) -> Result<BTreeMap<String, String>, RequestError> {
+    let mut tags = BTreeMap::from_iter(arguments.tags.iter().cloned());
+    for (key, value) in controls::tags(changes) {
+        if tags.insert(key.clone(), value).is_some() {
+            return Err(RequestError::Other(format!(
+                "the tag {key} is set twice; remove the --tag flag"
+            )));
+        }
+    }
+    Ok(tags)
 }
 
 /// Uses `ListQueues`, because a lookup would create the queue under `--auto-create-queues`.

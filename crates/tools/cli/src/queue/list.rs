@@ -22,6 +22,9 @@ pub(super) struct ListArguments {
     /// Show only the queues whose name contains this text
     #[arg(long, value_name = "TEXT")]
     search: Option<String>,
+    /// Show only the queues that have this tag, with any value unless you give one
+    #[arg(long, value_name = "KEY[=VALUE]", value_parser = parse_tag)]
+    tag: Option<String>,
     /// Show only the queues that have a problem
     #[arg(long)]
     problems: bool,
@@ -47,6 +50,13 @@ fn parse_limit(text: &str) -> Result<usize, String> {
     limit.ok_or_else(|| "must be a number from 1 to 10000".to_owned())
 }
 
+fn parse_tag(text: &str) -> Result<String, &'static str> {
+    match text.is_empty() || text.starts_with('=') {
+        true => Err("must be KEY or KEY=VALUE"),
+        false => Ok(text.to_owned()),
+    }
+}
+
 pub(super) fn run(
     admin: &AdminClient,
     arguments: &ListArguments,
@@ -59,6 +69,7 @@ pub(super) fn run(
     );
     for (name, value) in [
         ("search", &arguments.search),
+        ("tag", &arguments.tag),
         ("problems", &arguments.problems.then(|| "true".to_owned())),
         ("account", &arguments.account),
         ("region", &arguments.region),
@@ -69,7 +80,10 @@ pub(super) fn run(
     }
     // Names are shortened in the account of the user.
     defaults::account(admin)?;
-    let mut list: QueueList = admin.get(&path, TIMEOUT)?;
+    let mut list: QueueList = match admin.get(&path, TIMEOUT) {
+        Err(error) if arguments.tag.is_some() => return Err(admin.explain_older_node(error)),
+        list => list?,
+    };
     list.queues.iter_mut().for_each(QueueSummary::upgrade);
     let has_no_quorum = quorum::warn_if_lost(admin);
     if output == Output::Json {
@@ -79,9 +93,14 @@ pub(super) fn run(
         true => NodeNames::default(),
         false => NodeNames::fetch(admin),
     };
-    let is_filtered = [&arguments.search, &arguments.account, &arguments.region]
-        .into_iter()
-        .any(Option::is_some);
+    let is_filtered = [
+        &arguments.search,
+        &arguments.tag,
+        &arguments.account,
+        &arguments.region,
+    ]
+    .into_iter()
+    .any(Option::is_some);
     // An older node does not have this route, and the caller may lack the permission for it.
     let others = (!is_filtered).then(|| admin.get::<ProblemList>("/problems", TIMEOUT).ok());
     let others = others.flatten().unwrap_or_default();
@@ -203,10 +222,7 @@ fn row(queue: &QueueSummary) -> [String; 10] {
     let sender = queue.sent.last.as_ref();
     [
         display_name(queue),
-        queue
-            .problem
-            .map_or("-", |problem| problem.text())
-            .to_owned(),
+        problem::title(queue).unwrap_or("-").to_owned(),
         oldest.map_or("-".to_owned(), |seconds| duration(seconds * 1000)),
         queue.visible.to_string(),
         queue.in_flight.to_string(),
@@ -240,7 +256,8 @@ mod tests {
             problem: Some(Problem::NoConsumer),
             problems: vec![Diagnosis {
                 problem: Problem::NoConsumer,
-                title: "no consumer".to_owned(),
+                kind: "paused".to_owned(),
+                title: "paused".to_owned(),
                 severity: Problem::NoConsumer.severity(),
                 cause: "No client has polled the queue.".to_owned(),
                 since_ms: 1_700_000_000_000,
@@ -271,7 +288,7 @@ mod tests {
         };
         let expected = [
             "jobs",
-            "no consumer",
+            "paused",
             "12m5s",
             "400",
             "0",
@@ -292,7 +309,7 @@ mod tests {
             1
         );
         assert!(
-            text.contains("jobs: no consumer since 2023-11-14T22:13:20Z ("),
+            text.contains("jobs: paused since 2023-11-14T22:13:20Z ("),
             "{text}"
         );
         assert!(text.ends_with("Unreachable nodes: b2\n"), "{text}");

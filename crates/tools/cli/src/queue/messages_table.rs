@@ -1,5 +1,6 @@
 //! Formats peeked messages as a table with one row per message.
 
+use squorum_admin_api::causes::CauseKind;
 use squorum_admin_api::messages::{Message, MessageState, MessagesPage};
 use squorum_client::table;
 use squorum_types::Timestamp;
@@ -8,6 +9,7 @@ use super::duration::duration;
 
 /// Maximum number of body characters to show, so that each message fits on one line.
 const BODY_CHARACTERS_MAX: usize = 60;
+const CAUSE_CHARACTERS_MAX: usize = 40;
 const UNREADABLE_LINES_MAX: usize = 10;
 
 pub(super) fn text(page: &MessagesPage, now: Timestamp) -> String {
@@ -23,12 +25,7 @@ pub(super) fn text(page: &MessagesPage, now: Timestamp) -> String {
             page.scanned
         ));
     } else {
-        let mut table =
-            table::plain(&["MESSAGE ID", "SENT", "RECEIVES", "GROUP", "VISIBLE", "BODY"]);
-        for message in &page.messages {
-            table.add_row(row(message, now));
-        }
-        text.push_str(&table::text(&table));
+        text.push_str(&messages(&page.messages, now));
     }
     for message in page.unreadable.iter().take(UNREADABLE_LINES_MAX) {
         let id = message.message_id.as_deref().unwrap_or("(unknown ID)");
@@ -43,7 +40,37 @@ pub(super) fn text(page: &MessagesPage, now: Timestamp) -> String {
     text
 }
 
-fn row(message: &Message, now: Timestamp) -> [String; 6] {
+fn messages(all: &[Message], now: Timestamp) -> String {
+    let cause_of = |message: &Message| message.cause.as_ref().map(|it| cause(it.kind, &it.text));
+    let has_causes = all.iter().any(|it| it.cause.is_some());
+    let mut header = vec!["MESSAGE ID", "SENT", "RECEIVES", "GROUP", "VISIBLE"];
+    header.extend(has_causes.then_some("CAUSE"));
+    header.push("BODY");
+    let mut table = table::plain(&header);
+    for message in all {
+        let cause = cause_of(message).unwrap_or_else(|| "-".to_owned());
+        let mut cells = Vec::from(row(message, now));
+        cells.extend(has_causes.then(|| shortened(&cause, CAUSE_CHARACTERS_MAX)));
+        cells.push(body(message));
+        table.add_row(cells);
+    }
+    let mut text = table::text(&table);
+    // The table has room for only the start of an error.
+    if let [only] = all {
+        text.extend(cause_of(only).map(|cause| format!("Cause: {cause}\n")));
+    }
+    text
+}
+
+/// Describes the way in which the last delivery of a dead letter ended.
+pub(super) fn cause(kind: CauseKind, error: &str) -> String {
+    match error {
+        "" => kind.text().to_owned(),
+        _ => format!("{}: {error}", kind.text()),
+    }
+}
+
+fn row(message: &Message, now: Timestamp) -> [String; 5] {
     let attribute = |name: &str| message.attributes.get(name).cloned().unwrap_or_default();
     let sent_at = attribute("SentTimestamp").parse().map_or(now, Timestamp);
     let visible = match message.visible_at {
@@ -68,15 +95,17 @@ fn row(message: &Message, now: Timestamp) -> [String; 6] {
             group
         },
         visible,
-        body(message),
     ]
 }
 
 fn body(message: &Message) -> String {
     let text = message.body.as_ref().or(message.body_base64.as_ref());
-    let text = text.map(String::as_str).unwrap_or_default();
-    let prefix: String = text.chars().take(BODY_CHARACTERS_MAX).collect();
-    let is_truncated = text.chars().nth(BODY_CHARACTERS_MAX).is_some();
+    shortened(text.map_or("", String::as_str), BODY_CHARACTERS_MAX)
+}
+
+pub(super) fn shortened(text: &str, characters_max: usize) -> String {
+    let prefix: String = text.chars().take(characters_max).collect();
+    let is_truncated = text.chars().nth(characters_max).is_some();
     if is_truncated { prefix + "…" } else { prefix }
 }
 
@@ -101,6 +130,7 @@ mod tests {
             md5_of_body: String::new(),
             state: None,
             position: None,
+            cause: None,
             attributes,
             message_attributes: BTreeMap::new(),
             visible_at,

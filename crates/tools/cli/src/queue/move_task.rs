@@ -91,7 +91,8 @@ pub(super) fn follow(
     let moved = count(task.moved as usize, "message");
     let text = output.choose(&task, || format!("Moved {moved} from {queue} to {target}."))?;
     let no_source = format!(
-        "the source queue of a message was deleted, or the message was sent directly to {queue}\n\
+        "the source queue of a message was deleted, or the message came from a subscription or was \
+         sent directly to {queue}\n\
          To move the messages whose source exists, run `squorum message redrive {queue} --all`. \
          Afterwards, you can move the rest by adding --destination QUEUE to that command."
     );

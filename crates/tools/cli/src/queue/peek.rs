@@ -21,6 +21,7 @@ const SCAN_TIME_MAX: Duration = Duration::from_secs(60);
 const EXAMPLES: &str = "\
 Examples:
   squorum queue peek jobs --state all --body 'order 17'
+  squorum queue peek jobs-dead --cause 3f9a1c07b2
   squorum queue peek jobs --id 7dad9613-ce0b-4fb1-8f95-6af628cee6d5 -o json";
 
 #[derive(Debug, Args)]
@@ -70,7 +71,9 @@ pub(super) fn run(
     let page = arguments
         .queue
         .inspect(admin, |queue| fetch_messages(admin, queue, arguments));
-    let is_recent = arguments.id.is_some() || arguments.state == Some(StateFilter::All);
+    let is_recent = arguments.id.is_some()
+        || arguments.state == Some(StateFilter::All)
+        || arguments.content.cause.is_some();
     let page = page.map_err(|error| match is_recent {
         true => admin.explain_older_node(error),
         false => error,

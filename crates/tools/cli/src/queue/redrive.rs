@@ -1,13 +1,17 @@
-//! `squorum queue redrive`: moves dead letters back to the queues that they came from.
+//! `squorum queue redrive`: moves dead letters back to the queues and subscriptions that they came
+//! from.
 
 use clap::{Args, value_parser};
 use serde_json::{Value, json};
+use squorum_admin_api::queues::QueueLinks;
 use squorum_client::RequestError;
 use squorum_client::output::{Output, complain};
 use squorum_client::reference::{Kind, Reference};
+use squorum_client::transport::TIMEOUT;
 
 use super::{attributes, move_task};
 use crate::connection::Connection;
+use crate::filter::{ContentFilter, parse_cause};
 use crate::message;
 use crate::reference::QueueNameArguments;
 use crate::resource::Resource;
@@ -15,6 +19,7 @@ use crate::resource::Resource;
 const EXAMPLES: &str = "\
 Examples:
   squorum queue redrive jobs-dead
+  squorum queue redrive jobs-dead --cause 3f9a1c07b2
   squorum queue redrive jobs-dead --destination jobs-slow --rate 10
   squorum queue redrive jobs-dead --cancel";
 
@@ -24,7 +29,11 @@ pub(super) struct RedriveArguments {
     #[command(flatten)]
     queue: QueueNameArguments,
 
-    /// Queue to move the messages to [default: the queue that each message came from]
+    /// Move only the dead letters that have this cause, as listed by `squorum queue causes`
+    #[arg(long, value_name = "ID", value_parser = parse_cause)]
+    cause: Option<String>,
+
+    /// Queue to move the messages to [default: the queue or subscription that each came from]
     #[arg(long, value_name = "QUEUE")]
     destination: Option<String>,
 
@@ -33,11 +42,11 @@ pub(super) struct RedriveArguments {
     rate: Option<u16>,
 
     /// Start the redrive and exit without waiting for it
-    #[arg(long)]
+    #[arg(long, conflicts_with = "cause")]
     no_wait: bool,
 
     /// Stop the running redrive. Messages that were already moved stay where they are.
-    #[arg(long, conflicts_with_all = ["destination", "rate", "no_wait"])]
+    #[arg(long, conflicts_with_all = ["cause", "destination", "rate", "no_wait"])]
     cancel: bool,
 }
 
@@ -62,25 +71,51 @@ pub(super) fn run(
     let destination = destination
         .map(|it| named.neighbor(connection, it))
         .transpose()?;
-    let dead_letters = dead_letter_queue_of_source(connection, &named)?;
+    let serves_subscriptions = has_subscriptions(connection, &named);
+    let dead_letters = match serves_subscriptions {
+        true => None,
+        false => dead_letter_queue_of_source(connection, &named)?,
+    };
     let queue = dead_letters.as_ref().unwrap_or(&named);
     if arguments.cancel {
         return move_task::cancel(connection, queue, output);
     }
-    if dead_letters.is_some() {
+    let mut filter = ContentFilter {
+        cause: arguments.cause.clone(),
+        ..ContentFilter::default()
+    };
+    // A move task takes every message of a queue that has source queues, and cannot deliver to a
+    // subscription. In all other cases, the command moves the messages itself.
+    let obstacle = if dead_letters.is_some() {
         complain(format!("The dead letters of {named} are in {queue}."));
-        // A move task would also take the messages of the other source queues.
-        if sources(connection, queue)?.len() > 1 {
-            if arguments.rate.is_some() || arguments.no_wait {
-                return Err(RequestError::Other(format!(
-                    "--rate and --no-wait apply only to a whole dead-letter queue, but other \
-                     queues also use {queue}; remove the flag, or redrive {queue} itself"
-                )));
-            }
-            return message::redrive_from(&connection.admin, queue, &named, destination, output);
+        let attribute = "DeadLetterQueueSourceArn".to_owned();
+        filter.attributes.push((attribute, named.arn()));
+        let is_shared =
+            sources(connection, queue)?.len() > 1 || has_subscriptions(connection, queue);
+        is_shared.then_some("also holds the dead letters of other queues or subscriptions")
+    } else {
+        let is_refused = serves_subscriptions
+            && (destination.is_none() || sources(connection, queue)?.is_empty());
+        is_refused.then_some("holds the dead letters of a subscription")
+    };
+    match obstacle {
+        None if filter.cause.is_none() => start(connection, queue, destination, arguments, output),
+        Some(obstacle) if arguments.no_wait => Err(RequestError::Other(format!(
+            "this redrive cannot run in the cluster, because {queue} {obstacle}; remove --no-wait"
+        ))),
+        _ => {
+            let (admin, rate) = (&connection.admin, arguments.rate);
+            message::redrive_matching(admin, queue, &filter, destination, rate, output)
         }
     }
-    start(connection, queue, destination, arguments, output)
+}
+
+/// Returns `true` if `queue` is known to be the dead-letter queue of a subscription. The SQS API does
+/// not report this, and the user may have no access to the admin API.
+fn has_subscriptions(connection: &Connection, queue: &Resource) -> bool {
+    let path = queue.path("/links");
+    let links = || connection.admin.get::<QueueLinks>(&path, TIMEOUT);
+    !connection.is_aws() && links().is_ok_and(|it| !it.dead_letter_subscriptions.is_empty())
 }
 
 /// Returns the dead-letter queue of `queue`, unless `queue` is itself a dead-letter queue.

@@ -6,10 +6,11 @@ use std::path::PathBuf;
 use clap::Args;
 use serde_json::{Value, json};
 use squorum_client::RequestError;
-use squorum_client::output::Output;
+use squorum_client::output::{Output, say};
 use squorum_types::duration::parse_seconds;
 
-use super::attributes;
+use super::control_flags::ControlArguments;
+use super::{attributes, controls};
 use crate::connection::Connection;
 use crate::input::{file_or_stdin, parse_pair};
 use crate::reference::QueueNameArguments;
@@ -22,6 +23,7 @@ const EXAMPLES: &str = "\
 Examples:
   squorum queue set jobs --visibility-timeout 2m --retention 14d
   squorum queue set jobs --dead-letter-queue jobs-dead --max-receives 3
+  squorum queue set jobs --retry-delay \"min=1s max=10m\" --max-rate 14/s --max-in-flight off
   squorum queue set jobs --attribute KmsMasterKeyId=alias/jobs";
 
 #[derive(Debug, Args)]
@@ -169,6 +171,9 @@ pub(super) struct SetArguments {
     /// Stop moving messages to a dead-letter queue
     #[arg(long, conflicts_with_all = ["dead_letter_queue", "max_receives"], help_heading = HEADING)]
     no_dead_letter_queue: bool,
+
+    #[command(flatten)]
+    controls: ControlArguments,
 }
 
 pub(super) fn run(
@@ -185,13 +190,28 @@ pub(super) fn run(
     if arguments.no_dead_letter_queue {
         changes.insert("RedrivePolicy".to_owned(), String::new());
     }
-    if changes.is_empty() {
+    let control_changes = arguments.controls.changes();
+    if changes.is_empty() && control_changes.is_empty() {
         let problem = "no attribute was given; run `squorum queue set --help` to see the flags";
         return Err(RequestError::other(problem));
     }
-    let input = json!({"Attributes": changes});
-    let result = connection.on_queue::<Value>(&queue, "SetQueueAttributes", input.clone());
-    result.map_err(|error| settings.explain(connection, &queue, error))?;
-    let names = Vec::from_iter(changes.into_keys()).join(", ");
-    output.choose(&input, || format!("Changed {names} of {queue}."))
+    let (mut document, mut lines) = (json!({"Attributes": changes}), Vec::new());
+    if !changes.is_empty() {
+        let result = connection.on_queue::<Value>(&queue, "SetQueueAttributes", document.clone());
+        result.map_err(|error| settings.explain(connection, &queue, error))?;
+        let names = Vec::from_iter(changes.into_keys()).join(", ");
+        lines.push(format!("Changed {names} of {queue}."));
+    }
+    if let Err(error) = controls::apply(connection, &queue, &control_changes) {
+        if !lines.is_empty() {
+            say(output.choose(&document, || lines.concat())?.trim_end());
+        }
+        return Err(error);
+    }
+    if !control_changes.is_empty() {
+        document["Controls"] = controls::document(&control_changes);
+    }
+    let described = control_changes.iter().map(|it| it.describe(&queue));
+    lines.extend(described);
+    output.choose(&document, || lines.join("\n"))
 }

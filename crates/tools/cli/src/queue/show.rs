@@ -43,7 +43,11 @@ pub(super) fn run(
                 .iter()
                 .map(|it| problem::explain(&display_name(queue), it));
             let gaps = uncounted_shards(queue.uncounted_shards.as_deref().unwrap_or_default());
-            format(queue) + &connections(clients, links) + &gaps + &problems.collect::<String>()
+            format(queue)
+                + &controls(queue)
+                + &connections(clients, links)
+                + &gaps
+                + &problems.collect::<String>()
         },
     ))
 }
@@ -62,8 +66,13 @@ fn connections(clients: &QueueClients, links: &QueueLinks) -> String {
         |it: &TriggerDetails| format!("{} ({})", it.trigger.function, it.delivery.state.as_str());
     // With a single client, the activity lines already say everything.
     let busiest = |all: &[Client]| all.iter().filter(|_| all.len() > 1).map(client).collect();
-    let fields: [(&str, Vec<String>); 5] = [
+    let subscriptions = links.dead_letter_subscriptions.iter();
+    labeled(&[
         ("Source queues:", links.dead_letter_sources.clone()),
+        (
+            "Dead letters of:",
+            subscriptions.map(|it| it.arn.clone()).collect(),
+        ),
         (
             "Topics:",
             links
@@ -75,7 +84,17 @@ fn connections(clients: &QueueClients, links: &QueueLinks) -> String {
         ("Functions:", links.mappings.iter().map(function).collect()),
         ("Top senders:", busiest(&clients.senders)),
         ("Top receivers:", busiest(&clients.receivers)),
-    ];
+    ])
+}
+
+fn controls(queue: &QueueSummary) -> String {
+    let controls = queue.controls.iter();
+    let lines = controls.map(|(name, value)| format!("{name}: {value}"));
+    labeled(&[("Controls:", lines.collect())])
+}
+
+/// Returns a line for each value, with the label on the first line of its field.
+fn labeled(fields: &[(&str, Vec<String>)]) -> String {
     let lines = fields.iter().flat_map(|(label, values)| {
         let labels = std::iter::once(*label).chain(std::iter::repeat(""));
         labels
@@ -86,10 +105,7 @@ fn connections(clients: &QueueClients, links: &QueueLinks) -> String {
 }
 
 fn format(queue: &QueueSummary) -> String {
-    let problem = queue
-        .problem
-        .map_or("none", |problem| problem.text())
-        .to_owned();
+    let problem = problem::title(queue).unwrap_or("none").to_owned();
     let dead_letters = match &queue.dead_letter_queue {
         Some(target) => format!(
             "{} moved to {target} in the last hour",

@@ -24,6 +24,14 @@ pub(crate) struct QueueNameArguments {
 }
 
 impl QueueNameArguments {
+    /// Returns the arguments for a queue that a flag names.
+    pub(crate) fn named(queue: &str) -> QueueNameArguments {
+        QueueNameArguments {
+            queue: queue.to_owned(),
+            scope: ScopeArguments::default(),
+        }
+    }
+
     pub(crate) fn resolve(&self, connection: &Connection) -> Result<Resource, RequestError> {
         let reference = self.scope.parse(Kind::Queue, &self.queue)?;
         let lacks_region = url::lacks_region(&self.queue, &reference);

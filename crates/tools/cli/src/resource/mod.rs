@@ -74,6 +74,18 @@ impl Resource {
         ))
     }
 
+    /// Explains the failure of a request that scans the messages of this queue.
+    pub(crate) fn explain_scan_error(
+        &self,
+        admin: &AdminClient,
+        error: RequestError,
+    ) -> RequestError {
+        match error {
+            RequestError::Rejected { status: 404, .. } => self.missing(Some(admin)),
+            other => admin.explain_older_node(other),
+        }
+    }
+
     /// Returns the queues that have the same name in another account or region.
     fn namesakes(&self, admin: &AdminClient) -> Vec<String> {
         if self.kind != Kind::Queue {

@@ -11,7 +11,7 @@ use squorum_client::{Address, RequestError, table};
 use squorum_types::printable;
 
 use super::snapshot::Snapshot;
-use crate::queue::{duration, uncounted_shards};
+use crate::queue::{duration, problem_title, uncounted_shards};
 use crate::resource::display_name;
 use crate::status;
 
@@ -140,7 +140,11 @@ fn queues(list: &QueueList) -> Vec<Line> {
     for column in table.column_iter_mut().skip(2) {
         column.set_cell_alignment(CellAlignment::Right);
     }
-    let tone = |queue: &QueueSummary| match queue.problem.map(|it| it.severity()) {
+    let severity = |queue: &QueueSummary| {
+        let reported = queue.problems.first().map(|it| it.severity);
+        reported.or(queue.problem.map(|it| it.severity()))
+    };
+    let tone = |queue: &QueueSummary| match severity(queue) {
         None => Tone::Plain,
         Some(ProblemSeverity::Warning) => Tone::Warning,
         Some(ProblemSeverity::Critical) => Tone::Critical,
@@ -160,7 +164,7 @@ fn row(queue: &QueueSummary) -> [String; 8] {
     };
     [
         display_name(queue),
-        queue.problem.map_or("-", |it| it.text()).to_owned() + &more,
+        problem_title(queue).unwrap_or("-").to_owned() + &more,
         queue.visible.to_string(),
         queue.in_flight.to_string(),
         oldest.map_or("-".to_owned(), |it| duration(it.saturating_mul(1000))),

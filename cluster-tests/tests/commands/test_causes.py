@@ -1,0 +1,80 @@
+"""`squorum queue causes`, and the redrive of one cause or of a subscription's dead letters."""
+
+import json
+import shlex
+import time
+from urllib.parse import quote
+
+from squorum_tests.sqs.queue import Queue
+
+
+def wait_for(queue: Queue, visible: int) -> None:
+    deadline = time.monotonic() + 60
+    while queue.counters() != (visible, 0, 0):
+        assert time.monotonic() < deadline, queue.counters()
+        time.sleep(0.05)
+
+
+def fail(source: Queue, dead: Queue, error: str, count: int) -> None:
+    """Sends messages, and returns each with an error so that it becomes a dead letter."""
+    source.set(RedrivePolicy=json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1}))
+    expected = dead.counters()[0] + count
+
+    def report(request, **_):
+        request.headers["Squorum-Error"] = quote(error)
+
+    event = "before-sign.sqs.ChangeMessageVisibility"
+    source.sqs.meta.events.register(event, report)
+    try:
+        for _ in range(count):
+            source.send()
+            source.change(source.receive_one(), 0)
+    finally:
+        source.sqs.meta.events.unregister(event, report)
+    deadline = time.monotonic() + 60
+    while dead.counters()[0] < expected:
+        assert time.monotonic() < deadline
+        source.receive()
+
+
+def test_two_commands_redrive_the_most_common_cause(shell, queue):
+    jobs, dead = queue(), queue()
+    for error, count in (("bad input", 2), ("database\n\x1b[31m is down", 3), ("no memory", 1)):
+        fail(jobs, dead, error, count)
+    lines = shell.run("queue", "causes", dead.name).splitlines()
+    assert lines[1].endswith(r"error: database\n\u001b[31m is down")
+    (redrive,) = (it.partition("Redrive: squorum")[2] for it in lines if "Redrive:" in it)
+    assert "Moved 3 messages" in shell.run(*shlex.split(redrive))
+    wait_for(jobs, 3)
+
+    first, second = shell.json("queue", "causes", jobs.name)["causes"]
+    assert "Cause: error: no memory" in shell.run(
+        "queue", "peek", dead.name, "--cause", second["id"]
+    )
+    delete = ("message", "delete", dead.name, "--cause")
+    assert "--cause" in shell.error(*delete, "", code=2)
+    assert "delete 2 messages" in shell.error(*delete, first["id"])
+    shell.run(*delete, first["id"], "--yes")
+    assert dead.counters() == (1, 0, 0)
+
+
+def test_a_shared_queue_returns_dead_letters_to_a_queue_and_a_subscription(shell, queue, topic):
+    jobs, dead, other = queue(), queue(), queue()
+    for target in (dead, other):
+        topic.may_send_to(target)
+    topic.subscribe(other)
+    topic.subscribe(f"{jobs.arn}-new", RedrivePolicy={"deadLetterTargetArn": dead.arn})
+    topic.publish()
+    wait_for(dead, 1)
+    assert "remove --no-wait" in shell.error("queue", "redrive", dead.name, "--no-wait")
+    inbox = Queue(jobs.sqs, jobs.sqs.create_queue(QueueName=f"{jobs.name}-new")["QueueUrl"])
+    topic.may_send_to(inbox)
+
+    fail(jobs, dead, "bad input", 1)
+    assert "Moved 1 message " in shell.run("queue", "redrive", jobs.name)
+    wait_for(jobs, 1)
+    jobs.delete(jobs.receive_one())
+    fail(jobs, dead, "bad input", 1)
+    assert "Moved 2 messages" in shell.run("queue", "redrive", dead.name, "--rate", "100")
+    for target in (jobs, inbox, other):
+        wait_for(target, 1)
