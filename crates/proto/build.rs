@@ -61,6 +61,8 @@ fn config() -> prost_build::Config {
     let mut config = prost_build::Config::new();
     config.bytes(["."]);
     config.btree_map([".squorum.topic", ".squorum.push"]);
+    config.boxed(".squorum.queue.PartitionRow.credit");
+    config.boxed(".squorum.queue.PartitionRow.ledger");
     config.skip_debug(SECRETS);
     config
 }

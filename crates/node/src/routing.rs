@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use squorum_encryption::DigestKey;
+use squorum_proto::encode_controls;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::{Configure, DeadLetters, QueueSettings, TransferTarget};
 use squorum_types::service::QueueInfo;
@@ -56,6 +57,8 @@ pub(crate) fn configure(
         delay_ms: u64::from(queue.attributes.delay_seconds) * 1000,
         retention_ms: u64::from(queue.attributes.message_retention_seconds) * 1000,
         dead_letters: target.and_then(|target| dead_letters(queue, target, shard_count)),
+        controls: encode_controls(&queue.controls, queue.limits_epoch),
+        layout: (queue.limits_epoch > 0).then(|| layout(queue, queue.partition_count, shard_count)),
     };
     let (queue, version) = (queue.id.0, queue.version);
     Operation::Configure(Configure {
@@ -76,10 +79,20 @@ fn dead_letters(queue: &QueueInfo, target: &QueueInfo, shard_count: u16) -> Opti
 
 /// Returns the information that a shard needs to transfer messages to `queue`.
 pub fn transfer_target(queue: &QueueInfo, shard_count: u16) -> TransferTarget {
+    match queue.is_confined() {
+        true => layout(queue, 1, shard_count),
+        false => layout(queue, queue.partition_count, shard_count),
+    }
+}
+
+/// Describes the first `count` partitions of a queue.
+fn layout(queue: &QueueInfo, count: u16, shard_count: u16) -> TransferTarget {
+    let mut shards = squorum_proto::encode_shards(&queue.shards);
+    shards.truncate(count.into());
     TransferTarget {
         queue: queue.id.0,
-        partition_count: queue.partition_count.max(1).into(),
+        partition_count: count.max(1).into(),
         shard_count: shard_count.into(),
-        shards: squorum_proto::encode_shards(&queue.shards),
+        shards,
     }
 }

@@ -36,6 +36,8 @@ impl Node {
 #[allow(clippy::unwrap_used, reason = "only used in tests")]
 pub fn queue(id: u64, name: &str) -> QueueInfo {
     QueueInfo {
+        controls: Default::default(),
+        limits_epoch: 0,
         id: QueueId(id),
         account: AccountId::default(),
         region: Region::default(),

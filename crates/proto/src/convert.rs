@@ -54,6 +54,7 @@ impl From<MessageEnvelope> for queue::MessageEnvelope {
             dead_letter_source: envelope.dead_letter_source,
             addressee: None,
             id_changes: Vec::new(),
+            cause: Bytes::new(),
         }
     }
 }

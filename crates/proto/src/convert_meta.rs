@@ -7,7 +7,7 @@ use squorum_types::{
     Region, ShardId, Timestamp,
 };
 
-use crate::{MalformedError, meta};
+use crate::{MalformedError, decode_controls, encode_controls, meta};
 
 fn scope(message_group: bool) -> DeduplicationScope {
     if message_group {
@@ -207,6 +207,7 @@ impl From<&QueueInfo> for meta::QueueInfo {
             name: info.name.as_str().to_owned(),
             version: info.version,
             attributes: Some((&info.attributes).into()),
+            controls: encode_controls(&info.controls, info.limits_epoch),
             deduplicates_by_group: info.deduplicates_by_group,
             deduplication_key: info.deduplication_key,
             partition_count: info.partition_count.into(),
@@ -241,6 +242,8 @@ impl TryFrom<&meta::QueueInfo> for QueueInfo {
             name: QueueName::parse_stored(&info.name).map_err(|_| MalformedError("queue name"))?,
             version: info.version,
             attributes: attributes.try_into()?,
+            controls: decode_controls(info.controls.as_ref())?,
+            limits_epoch: info.controls.map_or(0, |it| it.epoch),
             deduplicates_by_group: info.deduplicates_by_group,
             deduplication_key: info.deduplication_key,
             partition_count,

@@ -6,6 +6,7 @@
 #[cfg(feature = "rpc")]
 mod codec;
 mod convert;
+mod convert_controls;
 mod convert_meta;
 mod convert_move;
 mod convert_redrive;
@@ -117,4 +118,5 @@ pub mod cluster {
 #[cfg(feature = "rpc")]
 pub use codec::SizedCodec;
 pub use convert::MalformedError;
+pub use convert_controls::{decode_controls, encode_controls};
 pub use convert_meta::{decode_shard, decode_shards, encode_shards};

@@ -28,7 +28,7 @@ mod subscription;
 
 pub use self::client::{BodyLimit, Transport, TransportError};
 pub use self::dispatch::{Batch, Budget, Consumer, Plan, Source, Turn, dispatch};
-pub use self::function::{Function, Invocation, Outcome, PAYLOAD_BYTES_MAX};
+pub use self::function::{Failure, Function, Invocation, Outcome, PAYLOAD_BYTES_MAX};
 pub use self::mapping::{MappingConsumer, MappingOptions, item_failures, unknown_filter_key};
 pub use self::recorder::Recorder;
 pub use self::runner::{MappingPolicy, Runner, RunnerOptions};

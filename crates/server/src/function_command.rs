@@ -14,6 +14,13 @@ pub(crate) struct FunctionArguments {
 enum FunctionCommand {
     /// List the configured functions and their event source mappings
     List(squorum_cli::FunctionListArguments),
+    /// Stop invoking a function with the messages of its queues
+    ///
+    /// This disables the function's event source mappings, so the messages stay in their queues.
+    /// Topic subscriptions and `squorum function run` are not affected.
+    Pause(squorum_cli::FunctionPauseArguments),
+    /// Enable the event source mappings of a function again
+    Resume(squorum_cli::FunctionPauseArguments),
     /// Run a Lambda handler on the messages of a queue or a topic
     ///
     /// This starts COMMAND, serves Lambda's Runtime API to it on the loopback interface, and invokes
@@ -25,6 +32,8 @@ impl FunctionArguments {
     pub(crate) fn run(&self) -> ExitCode {
         match &self.command {
             FunctionCommand::List(arguments) => arguments.run(),
+            FunctionCommand::Pause(arguments) => arguments.pause(),
+            FunctionCommand::Resume(arguments) => arguments.resume(),
             FunctionCommand::Run(arguments) => squorum_function_runner::run(arguments),
         }
     }

@@ -74,7 +74,7 @@ enum Command {
     Backup(Box<squorum_repository::commands::BackupArguments>),
     #[command(flatten)]
     Resources(Box<squorum_resources::Command>),
-    /// List functions, or run a Lambda handler on a queue or a topic
+    /// List, pause or resume functions, or run a Lambda handler on a queue or a topic
     Function(Box<FunctionArguments>),
     /// Validate or print settings without starting a node
     Config(Box<ConfigArguments>),

@@ -5,7 +5,7 @@
 //! reaches that level. See `FeatureLevel` in `squorum-meta` for how the cluster's level is raised.
 
 /// The highest feature level that this build supports. Level 1 is the first release.
-pub const FEATURE_LEVEL: u32 = 15;
+pub const FEATURE_LEVEL: u32 = 16;
 
 /// A behaviour that the cluster enables when it reaches a feature level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -99,6 +99,13 @@ pub enum Feature {
     NearestPartition,
     /// Undoing a receive keeps a visibility timeout that was set with an older receipt handle.
     OlderHandleChanges,
+    /// Queues can have a retry delay, a pause and limits.
+    Controls,
+    /// Dead letters record their cause, and those of a subscription can be redriven. An older runner
+    /// would deliver a redriven notification with an ID that its signature does not cover.
+    Causes,
+    /// The runner of a failing mapping or subscription saves its state for its successor.
+    SavedJobStates,
 }
 
 impl Feature {
@@ -139,6 +146,7 @@ impl Feature {
             | Feature::MaxRoundTrip => 13,
             Feature::Repair => 14,
             Feature::NearestPartition | Feature::OlderHandleChanges => 15,
+            Feature::Controls | Feature::Causes | Feature::SavedJobStates => 16,
         }
     }
 

@@ -1,4 +1,5 @@
 use std::collections::BTreeMap;
 
-/// A queue's tags, as a map from key to value. Tags do not affect how messages are delivered.
+/// A queue's tags, as a map from key to value. Only the tags of
+/// [controls](crate::controls) affect how messages are delivered.
 pub type QueueTags = BTreeMap<String, String>;

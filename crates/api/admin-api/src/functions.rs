@@ -3,6 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::history::Outcomes;
+
 /// The response to `GET /functions`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct FunctionList {
@@ -20,6 +22,9 @@ pub struct FunctionDetails {
     /// The mappings and subscriptions that invoke the function, starting with those that have a
     /// problem.
     pub triggers: Vec<TriggerDetails>,
+    /// The outcomes of the function's messages in the last minute.
+    #[serde(default)]
+    pub last_minute: Outcomes,
 }
 
 /// The settings of a function.

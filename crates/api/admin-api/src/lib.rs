@@ -5,6 +5,7 @@
 
 pub mod access;
 pub mod backup;
+pub mod causes;
 pub mod functions;
 pub mod groups;
 pub mod history;

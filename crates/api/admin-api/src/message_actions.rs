@@ -17,7 +17,7 @@ pub struct MessageSelection {
     #[serde(default)]
     pub include_in_flight: bool,
     /// The ARN of the queue to which a redrive moves the messages. By default, each message returns
-    /// to the queue from which it was dead-lettered.
+    /// to the queue or subscription from which it was dead-lettered.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub destination: Option<String>,
 }
@@ -54,8 +54,8 @@ pub enum MessageOutcome {
     NotInFlight,
     /// The message cannot be redriven before the earlier messages of its FIFO group.
     NotFirstInGroup,
-    /// The message was not dead-lettered from a queue that still exists, and the request has no
-    /// `destination`.
+    /// The message was not dead-lettered from a queue or subscription that still exists, and the
+    /// request has no `destination`.
     NoDestination,
     /// The caller may not send messages to the message's destination.
     Denied,

@@ -6,6 +6,8 @@ use std::ops::RangeInclusive;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::causes::Cause;
+
 /// Valid values of the `limit` parameter.
 pub const LIMIT: RangeInclusive<usize> = 1..=1000;
 /// Default value of the `limit` parameter.
@@ -77,6 +79,9 @@ pub struct Message {
     /// It never refers to any other message. Omitted by older nodes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub position: Option<String>,
+    /// The reason that the message became a dead letter. Omitted if none was recorded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<Cause>,
 }
 
 /// The state of a stored message.
@@ -87,7 +92,7 @@ pub enum MessageState {
     Visible,
     /// The message has been received, and its visibility timeout has not expired.
     InFlight,
-    /// The message is hidden until its delay has elapsed.
+    /// The message is hidden until its delay or its retry delay has elapsed.
     Delayed,
 }
 

@@ -17,6 +17,10 @@ pub struct ProblemList {
 pub struct ResourceProblem {
     /// The ARN of the queue or subscription.
     pub resource: String,
+    /// The ARN of the resource's dead-letter queue, whose problems usually have the same cause.
+    /// Omitted if it has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub dead_letter_queue: Option<String>,
     #[serde(flatten)]
     pub diagnosis: Diagnosis,
 }
@@ -24,8 +28,14 @@ pub struct ResourceProblem {
 /// A problem with its cause, its start time and the next step.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Diagnosis {
-    /// The kind of problem.
+    /// The kind of problem. No values are added to this field, so a newer kind is reported as the
+    /// closest of these.
     pub problem: Problem,
+    /// The exact kind of problem. This is the value of `problem`, or one of `paused`, `limited`,
+    /// `queue-full`, `expiry-risk` and `inactive-controls`. Later versions may add values. Older
+    /// nodes omit the field.
+    #[serde(default)]
+    pub kind: String,
     /// A short name for the kind of problem, such as `poison message`.
     pub title: String,
     /// The urgency of the problem.

@@ -1,5 +1,6 @@
 //! Types for `/queues`, which reports message counts, recent activity and problems for each queue.
 
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use clap::ValueEnum;
@@ -78,7 +79,7 @@ pub struct QueueSummary {
     pub visible: u64,
     /// The number of messages that have been received but not yet deleted.
     pub in_flight: u64,
-    /// The number of messages whose delay has not yet elapsed.
+    /// The number of messages whose delay or retry delay has not yet elapsed.
     pub delayed: u64,
     /// The queue's shards of which no replica responded. Their messages are missing from the counts.
     /// Omitted if there are none, and in lists, which report them once for all queues.
@@ -96,10 +97,15 @@ pub struct QueueSummary {
     pub dead_letters_last_hour: u64,
     /// The name of the queue's dead-letter queue. Null if the queue has no redrive policy.
     pub dead_letter_queue: Option<String>,
-    /// Whether another queue uses this queue as its dead-letter queue.
+    /// Whether another queue or a subscription uses this queue as its dead-letter queue.
     #[serde(flatten, with = "crate::renamed::is_dead_letter_queue")]
     #[schemars(!flatten, with = "bool")]
     pub is_dead_letter_queue: bool,
+    /// The delivery controls that are in effect, such as `"max-rate": "14/s"`. Each key is the name
+    /// of a tag without the prefix `squorum:control:`. A pause that has ended is not listed. Omitted
+    /// if there are none.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub controls: BTreeMap<String, String>,
     /// The number of messages in the queue at up to 60 regular intervals during the last hour, oldest
     /// first. An element is null if nothing was recorded. Omitted unless the request sets `trends`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -186,13 +192,16 @@ pub struct QueueLinks {
     pub dead_letter_queue: Option<String>,
     /// The ARNs of up to 1,000 queues that use this queue as their dead-letter queue.
     pub dead_letter_sources: Vec<String>,
+    /// Up to 1,000 subscriptions that use this queue as their dead-letter queue.
+    #[serde(default)]
+    pub dead_letter_subscriptions: Vec<QueueSubscription>,
     /// Up to 1,000 subscriptions that deliver to the queue.
     pub subscriptions: Vec<QueueSubscription>,
     /// The event source mappings that receive from the queue.
     pub mappings: Vec<TriggerDetails>,
 }
 
-/// A subscription that delivers to a queue.
+/// A subscription that is connected to a queue.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct QueueSubscription {
     /// The ARN of the subscription.

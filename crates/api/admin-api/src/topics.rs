@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::functions::Delivery;
+use crate::history::Outcomes;
 use crate::problems::Diagnosis;
 
 /// The response to `GET /topics`.
@@ -31,6 +32,9 @@ pub struct TopicSummary {
     /// are none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dropped: Option<u64>,
+    /// The outcomes of the topic's messages in the last minute.
+    #[serde(default)]
+    pub last_minute: Outcomes,
 }
 
 /// The response to `GET /topics/{account}/{name}`.
@@ -40,6 +44,9 @@ pub struct TopicDetails {
     pub arn: String,
     /// The topic's subscriptions, sorted by endpoint.
     pub subscriptions: Vec<SubscriptionDetails>,
+    /// The outcomes of the topic's messages in the last minute.
+    #[serde(default)]
+    pub last_minute: Outcomes,
 }
 
 /// The settings and delivery status of a subscription.

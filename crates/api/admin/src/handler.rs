@@ -27,6 +27,9 @@ const DEFAULT_HEADERS: [(&str, &str); 3] = [
     ("cross-origin-resource-policy", "same-origin"),
 ];
 
+/// Lambda identifies an action by its method and path, so `UpdateEventSourceMapping` keeps its own.
+const MAPPINGS_PATH: &str = "/2015-03-31/event-source-mappings/";
+
 const QUERY_PARAMETERS_MAX: usize = 1_024;
 
 pub(crate) struct AdminHandler {
@@ -83,7 +86,11 @@ impl AdminHandler {
 
     /// Returns the AWS endpoint if the request is for it and it is available.
     fn aws_endpoint(&self, request: &Request<Incoming>) -> Option<AdminEndpoint> {
-        let is_requested = request.method() == Method::POST && request.uri().path() == AWS_PATH;
+        let is_requested = match (request.method(), request.uri().path()) {
+            (&Method::POST, path) => path == AWS_PATH,
+            (&Method::PUT, path) => path.starts_with(MAPPINGS_PATH),
+            _ => false,
+        };
         match is_requested && self.state.has_console {
             true => Some(self.state.running()?.aws),
             false => None,

@@ -25,6 +25,7 @@ mod handover;
 mod hosts;
 mod metrics;
 mod operation;
+mod outcomes;
 mod owner;
 mod port;
 mod quotas;

@@ -10,6 +10,7 @@ use tokio::sync::watch;
 use crate::metrics::{
     CertificateMetrics, LimitMetrics, LostLines, ProcessMetrics, Requests, Scrape,
 };
+use crate::outcomes::published;
 use crate::running::Running;
 use crate::subscription_watch::SubscriptionWatch;
 use crate::{OwnerToken, handover, quotas};
@@ -107,7 +108,7 @@ impl AdminState {
             .and_then(|it| it.clone());
         if let Some(running) = running {
             tokio::join!(
-                running.node.monitor.record_history(),
+                (running.node.monitor).record_history(|| published(&running.server.topics())),
                 self.subscriptions.run(&running)
             );
         }

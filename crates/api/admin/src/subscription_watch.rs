@@ -13,9 +13,7 @@ use squorum_aws::may_deliver;
 use squorum_identities::AccessState;
 use squorum_identities::Identities;
 use squorum_node::{Finding, FindingKind};
-use squorum_proto::topic::Topic;
-use squorum_records::TypedRecords;
-use squorum_records::{RecordError, Records};
+use squorum_records::Records;
 use squorum_topics::{TopicArn, Topics, records};
 use squorum_types::service::ServiceError;
 use squorum_types::{QueueArn, Timestamp};
@@ -28,7 +26,6 @@ const INTERVAL: Duration = Duration::from_secs(2);
 /// After a scan, we pause for this multiple of its duration, which limits the CPU time used.
 const PAUSE_FACTOR: u32 = 100;
 const PAUSE_MAX: Duration = Duration::from_secs(60);
-const PAGE_LENGTH: usize = 100;
 const SUBSCRIPTIONS_MAX: usize = 1_000;
 /// Maximum number of unconfirmed subscriptions that the finding names.
 const NAMED_MAX: usize = 3;
@@ -107,7 +104,7 @@ impl SubscriptionWatch {
     async fn scan(&self, running: &Running) -> Result<(), Failure> {
         let (gateway, mut broken) = (&**running.node.gateway(), BTreeMap::new());
         let mut unconfirmed = Vec::new();
-        for topic in all_topics(gateway) {
+        for topic in records::all_topics(gateway) {
             let topic = TopicArn::parse(&topic?.arn).ok_or("a stored topic has an invalid ARN")?;
             for subscription in records::subscriptions_of(gateway, &topic)? {
                 // A deactivated subscription is also pending, but its endpoint chose to leave.
@@ -142,24 +139,6 @@ impl SubscriptionWatch {
         self.unconfirmed.send_replace(unconfirmed);
         Ok(())
     }
-}
-
-/// Returns all topics, reading one page at a time.
-pub(crate) fn all_topics(store: &dyn Records) -> impl Iterator<Item = Result<Topic, RecordError>> {
-    let (mut page, mut after, mut is_last) = (Vec::new().into_iter(), None, false);
-    std::iter::from_fn(move || {
-        if page.len() == 0 && !is_last {
-            let read = store.list::<Topic>(&records::topic(""), after.as_ref(), PAGE_LENGTH);
-            is_last = read.as_ref().map_or(0, Vec::len) < PAGE_LENGTH;
-            match read {
-                Ok(read) => page = read.into_iter(),
-                Err(error) => return Some(Err(error)),
-            }
-        }
-        let topic = page.next()?.value;
-        after = Some(records::topic(&topic.arn));
-        Some(Ok(topic))
-    })
 }
 
 /// Checks that a queue exists, and that its policy allows a topic to send messages.

@@ -4,7 +4,7 @@ use super::Inspector;
 use squorum_proto::gateway::{GroupList, GroupSummary, ListGroupsRequest};
 use squorum_queue::{PeekedGroup, peek_groups};
 use squorum_store::{StateStore, Store, StoreError};
-use squorum_types::service::{MessageState, QueueInfo, ServiceError};
+use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{Feature, MessageId, NodeId, PartitionId, ShardId, Timestamp};
 use tokio::time::Instant;
 
@@ -147,9 +147,7 @@ fn read(
 fn summary(group: PeekedGroup) -> GroupSummary {
     let head = group.head;
     let (id, sent_at) = id_and_sent_at(&head.message).unzip();
-    let locked_until = head
-        .visible_at
-        .filter(|_| head.state == MessageState::InFlight);
+    let locked_until = head.visible_at.filter(|_| head.locks_group());
     GroupSummary {
         group_id: group.group_id,
         messages: group.messages,

@@ -14,7 +14,7 @@ use squorum_node::Gateway;
 
 pub use self::groups::{GroupOverview, GroupPosition, GroupsOverview};
 pub use self::locate::PartitionPlacement;
-pub use self::selected::{MessageAddress, Selection, SelectionResults};
+pub use self::selected::{DeadLetterSource, MessageAddress, Selection, SelectionResults};
 
 /// Reads from the leaders of a queue's partitions and from the other members.
 #[derive(Debug)]

@@ -160,7 +160,13 @@ impl Inspector {
             .encryptor
             .decrypt_message(queue, &row.message, kms_deadline)
             .await?;
+        let labels = row.message.fields().unwrap_or_default();
+        let cause = (self.gateway.encryptor).decode_cause(queue, labels.cause, kms_deadline);
         Ok(PeekedMessage {
+            cause: cause.await,
+            subscription: labels
+                .addressee
+                .and_then(|it| it.subscription.first_chunk().copied()),
             id: envelope.id,
             position,
             state: row.state,

@@ -1,12 +1,15 @@
 //! The definitions of all queues, and the dead-letter relations between them.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use squorum_meta::read;
-use squorum_store::{StateStore, StoreError};
+use squorum_store::{StateStore, Store, StoreError};
+use squorum_types::controls::PREFIX;
 use squorum_types::service::QueueInfo;
 use squorum_types::{QueueArn, QueueId, Timestamp};
+
+use super::Subscribers;
 
 /// Number of queues to read from the state store at a time.
 const PAGE_ROWS: usize = 1_000;
@@ -18,6 +21,7 @@ pub(super) struct Catalog {
     /// All queues except internal ones, ordered by [`sort_key`].
     pub(super) entries: Vec<Entry>,
     pub(super) ids: HashSet<QueueId>,
+    pub(super) subscribers: Arc<Subscribers>,
 }
 
 #[derive(Clone, Debug)]
@@ -25,6 +29,10 @@ pub(super) struct Entry {
     pub(super) queue: Arc<QueueInfo>,
     pub(super) is_dead_letter_queue: bool,
     pub(super) redrive: Redrive,
+    /// The keys of the tags that look like controls but have no effect.
+    pub(super) inactive_tags: Vec<String>,
+    /// The ARN of a function whose mapping from this queue is disabled.
+    pub(super) paused_mapping: Option<String>,
 }
 
 /// The effect of a queue's redrive policy.
@@ -33,6 +41,7 @@ pub(super) enum Redrive {
     NoPolicy,
     Works {
         target: QueueId,
+        target_retention_seconds: u32,
     },
     TargetMissing,
     /// The target's redrive allow policy excludes the queue.
@@ -50,7 +59,18 @@ pub(super) fn sort_key(queue: &QueueInfo) -> (&str, &str, &str) {
 }
 
 impl Catalog {
-    pub(super) fn read(store: &StateStore, version: u64) -> Result<Catalog, StoreError> {
+    pub(super) fn read(
+        store: &StateStore,
+        version: u64,
+        subscribers: Arc<Subscribers>,
+    ) -> Result<Catalog, StoreError> {
+        // One snapshot keeps a tag that has just been set from appearing to be inactive.
+        let (store, mut tags) = (&store.snapshot(), ControlTags::new());
+        read::for_each_tag(store, |queue, key, value| {
+            if key.starts_with(PREFIX) {
+                tags.entry(queue).or_default().push((key, value));
+            }
+        })?;
         let (mut queues, mut after) = (Vec::new(), None);
         loop {
             let records = read::queues(store, after, PAGE_ROWS)?;
@@ -59,19 +79,25 @@ impl Catalog {
             let infos = records.into_iter().map(|record| record.info);
             queues.extend(infos.filter(|it| !it.name.is_internal()).map(Arc::new));
             if is_last {
-                return Ok(Catalog::new(queues, version));
+                return Ok(Catalog::new(queues, version, subscribers, &tags));
             }
         }
     }
 
-    fn new(mut queues: Vec<Arc<QueueInfo>>, version: u64) -> Catalog {
+    fn new(
+        mut queues: Vec<Arc<QueueInfo>>,
+        version: u64,
+        subscribers: Arc<Subscribers>,
+        tags: &ControlTags,
+    ) -> Catalog {
         queues.sort_unstable_by(|one, other| sort_key(one).cmp(&sort_key(other)));
         let find = |arn: &QueueArn| {
             let key = (arn.name.as_str(), arn.account.as_str(), arn.region.as_str());
             let index = queues.binary_search_by(|queue| sort_key(queue).cmp(&key));
             index.ok().map(|index| &queues[index])
         };
-        let mut targets = BTreeSet::new();
+        let of_subscriptions = subscribers.dead_letter_queues.values().filter_map(find);
+        let mut targets = BTreeSet::from_iter(of_subscriptions.map(|it| it.id));
         let redrives = Vec::from_iter(queues.iter().map(|queue| {
             let Some(policy) = &queue.attributes.redrive_policy else {
                 return Redrive::NoPolicy;
@@ -81,7 +107,10 @@ impl Catalog {
             };
             targets.insert(target.id);
             match target.attributes.allows_redrive_from(&queue.arn()) {
-                true => Redrive::Works { target: target.id },
+                true => Redrive::Works {
+                    target: target.id,
+                    target_retention_seconds: target.attributes.message_retention_seconds,
+                },
                 false => Redrive::Denied {
                     target_modified_at: target.modified_at,
                 },
@@ -93,6 +122,11 @@ impl Catalog {
             .zip(redrives)
             .map(|(queue, redrive)| Entry {
                 is_dead_letter_queue: targets.contains(&queue.id),
+                inactive_tags: inactive_tags(&queue, tags),
+                paused_mapping: match subscribers.paused_mappings.is_empty() {
+                    true => None,
+                    false => subscribers.paused_mappings.get(&queue.arn()).cloned(),
+                },
                 queue,
                 redrive,
             });
@@ -100,6 +134,16 @@ impl Catalog {
             version,
             entries: entries.collect(),
             ids,
+            subscribers,
         }
     }
+}
+
+/// The keys and values of each queue's tags that have the prefix of a control.
+type ControlTags = HashMap<QueueId, Vec<(String, String)>>;
+
+fn inactive_tags(queue: &QueueInfo, tags: &ControlTags) -> Vec<String> {
+    let own = tags.get(&queue.id).into_iter().flatten();
+    let inactive = own.filter(|(key, value)| queue.controls.is_inactive_tag(key, value));
+    inactive.map(|(key, _)| key.clone()).collect()
 }

@@ -18,10 +18,15 @@ use super::inspection::Inspections;
 use super::members::Members;
 use super::reports::Responses;
 use super::survey::Survey;
-use super::{Backlogs, Diagnosis, FEW_QUEUES, Freshness, QueueOverview, QueuesOverview, wire};
-use squorum_node::error::failed_read;
+use super::{
+    Backlogs, Diagnosis, FEW_QUEUES, Freshness, QueueOverview, QueuesOverview, Subscribers, wire,
+};
+use squorum_node::error::{failed_read, internal};
 use squorum_node::operations::Gateway;
 use squorum_node::traffic;
+
+/// The time for which a subscription without a backlog is reported after its last failure.
+const RECENT_FAILURE_MS: u64 = 5 * 60 * 1000;
 
 /// The start time of each current problem, keyed by queue and `Problem::onset_number`.
 pub(super) type Onsets = HashMap<(QueueId, u32), Timestamp>;
@@ -33,8 +38,7 @@ pub(super) struct Collector {
     pub(super) onsets: Onsets,
     catalog: Catalog,
     pub(super) inspections: Inspections,
-    /// The time at which each failing job was first reported. It outlives a change of runner only
-    /// if the new runner fails before the next overview.
+    /// The time at which each failing job was first reported. An idle job has no other start time.
     job_onsets: BTreeMap<String, u64>,
     previous: Timestamp,
 }
@@ -61,7 +65,7 @@ impl Collector {
         let queues = self.catalog.entries.iter().map(|entry| {
             let id = entry.queue.id;
             let dead_letters = match entry.redrive {
-                Redrive::Works { target } => messages.get(&target).map_or(0, |it| it.visible),
+                Redrive::Works { target, .. } => messages.get(&target).map_or(0, |it| it.visible),
                 _ => 0,
             };
             let messages = messages.get(&id).copied().unwrap_or_default();
@@ -87,6 +91,7 @@ impl Collector {
                 messages,
                 traffic,
                 is_dead_letter_queue: entry.is_dead_letter_queue,
+                inactive_tags: entry.inactive_tags.clone(),
                 problems,
             }
         });
@@ -102,6 +107,7 @@ impl Collector {
             at: now,
             started_at,
             metadata_version: self.catalog.version,
+            subscribers: Arc::clone(&self.catalog.subscribers),
         })
     }
 
@@ -135,6 +141,7 @@ impl Collector {
             messages: backlogs.get(&entry.queue.id).copied().unwrap_or_default(),
             traffic: traffic.remove(&entry.queue.id).unwrap_or_default(),
             is_dead_letter_queue: entry.is_dead_letter_queue,
+            inactive_tags: entry.inactive_tags.clone(),
             problems: problems.remove(&entry.queue.id).unwrap_or_default(),
         });
         Ok(QueuesOverview {
@@ -147,6 +154,7 @@ impl Collector {
             at: Timestamp(recorded.at_ms),
             started_at,
             metadata_version: self.catalog.version,
+            subscribers: Arc::clone(&self.catalog.subscribers),
         })
     }
 
@@ -159,22 +167,34 @@ impl Collector {
         // A client can be told about its change shortly before the version advances.
         let is_exact = freshness == Freshness::Current && self.catalog.entries.len() <= FEW_QUEUES;
         if is_exact || version != self.catalog.version {
-            self.catalog = Catalog::read(&gateway.groups.store, version).map_err(failed_read)?;
+            let mut subscribers = Arc::clone(&self.catalog.subscribers);
+            let revision = gateway.records.revision();
+            if subscribers.revision != revision {
+                let read = Subscribers::read(gateway, revision);
+                subscribers = Arc::new(read.map_err(|error| internal(&error.to_string()))?);
+            }
+            let read = Catalog::read(&gateway.groups.store, version, subscribers);
+            self.catalog = read.map_err(failed_read)?;
             self.members.retain(&self.catalog.ids);
         }
         Ok(())
     }
 
     /// Returns the jobs that have a problem. A job keeps its failures until a call succeeds, so they
-    /// count only while messages are waiting.
+    /// count only while messages are waiting, or while a subscription turns them into dead letters.
     fn failing_jobs(&mut self, messages: &Backlogs, now: Timestamp) -> Vec<JobReport> {
         let has_messages = |job: &JobReport| {
             messages
                 .get(&QueueId(job.queue))
                 .is_some_and(|it| it.total() > 0)
         };
-        let jobs = self.members.failing_jobs();
-        let jobs = jobs.filter(|job| !job.idle_reason.is_empty() || has_messages(job));
+        let is_dead_lettering = |job: &JobReport| {
+            (self.catalog.subscribers.dead_letter_queues).contains_key(&job.id)
+                && now.ms_since(Timestamp(job.last_error_at_ms)) < RECENT_FAILURE_MS
+        };
+        let jobs = self.members.failing_jobs().filter(|job| {
+            !job.idle_reason.is_empty() || has_messages(job) || is_dead_lettering(job)
+        });
         let mut jobs = Vec::from_iter(jobs.cloned());
         jobs.sort_by(|one, other| one.id.cmp(&other.id));
         jobs.dedup_by(|one, other| one.id == other.id);

@@ -48,7 +48,7 @@ impl Members {
             .map(|copy| copy.requested_at.elapsed() + OVERLAP);
         ReadTrafficRequest {
             changed_within_ms: elapsed.map(|time| time.as_millis() as u64),
-            queue: None,
+            ..ReadTrafficRequest::default()
         }
     }
 
@@ -163,6 +163,7 @@ mod tests {
             failing_jobs: Vec::new(),
             drops: Vec::new(),
             process,
+            outcomes: Default::default(),
         };
         vec![(NodeId(1), Some(report))]
     }

@@ -11,6 +11,7 @@
 //!  collector    combines all of the above into an overview
 //!      │
 //!  history      keeps a sample of the overview for every ten seconds
+//!  outcomes     keeps the counts of topics and functions at the same interval
 //! ```
 //!
 //! Nothing here is replicated, and nothing needs a quorum. Without a replication factor, every node
@@ -23,19 +24,24 @@ mod history;
 mod inspection;
 mod members;
 mod messages;
+mod outcomes;
 mod overview;
 mod problem;
 mod recorder;
 mod remote;
 mod reports;
+mod subscribers;
 mod survey;
 mod wire;
 
+use std::collections::HashSet;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use squorum_meta::read;
 use squorum_proto::gateway::ReplicaTopic;
+use squorum_types::QueueId;
 use squorum_types::service::ServiceError;
 use tokio::sync::OwnedMutexGuard;
 use tokio::time::Instant;
@@ -45,10 +51,13 @@ pub use self::diagnosis::PROCESSING_TIME_TAG;
 use self::history::History;
 pub use self::history::{Sample, Series};
 pub use self::messages::Backlogs;
+use self::outcomes::OutcomeLog;
+pub use self::outcomes::{OutcomeCounts, OutcomeSeries};
 pub use self::overview::{QueueOverview, QueuesOverview};
 pub use self::problem::{Diagnosis, Problem};
+pub use self::subscribers::Subscribers;
 use self::survey::Survey;
-use squorum_node::error::internal;
+use squorum_node::error::{failed_read, internal};
 use squorum_node::operations::Gateway;
 pub use squorum_node::operations::replica_reads::reports::{QueueMessages, StuckMessage};
 pub use squorum_node::replicas::Expiry;
@@ -81,6 +90,7 @@ pub struct Monitor {
     // The remaining locks are never held across an await.
     latest: Mutex<Option<Arc<QueuesOverview>>>,
     history: Mutex<History>,
+    outcomes: Mutex<OutcomeLog>,
 }
 
 impl Monitor {
@@ -91,6 +101,7 @@ impl Monitor {
             process: OnceLock::new(),
             latest: Mutex::default(),
             history: Mutex::default(),
+            outcomes: Mutex::default(),
         }
     }
 
@@ -123,6 +134,23 @@ impl Monitor {
             Some(overview) => Ok(overview),
             None => Ok(self.collect(collector, freshness).await?.0),
         }
+    }
+
+    /// Returns the queues that have a tag, which is given as `KEY` or as `KEY=VALUE`.
+    pub async fn queues_with_tag(&self, tag: String) -> Result<HashSet<QueueId>, ServiceError> {
+        let store = self.gateway.groups.store.clone();
+        blocking(move || {
+            let mut found = HashSet::new();
+            // A key can contain an equals sign too, so the text is not split.
+            let read = read::for_each_tag(&store, |queue, key, value| {
+                let rest = tag.strip_prefix(&key);
+                if rest.is_some_and(|it| it.is_empty() || it.strip_prefix('=') == Some(&value)) {
+                    found.insert(queue);
+                }
+            });
+            read.map(|()| found).map_err(failed_read)
+        })
+        .await
     }
 
     /// Returns the log index of the last change to the metadata that this node has applied.

@@ -7,7 +7,7 @@ use squorum_types::service::QueueInfo;
 use squorum_types::{NodeId, ShardId, Timestamp};
 use tokio::time::Instant;
 
-use super::{Backlogs, Diagnosis, QueueMessages};
+use super::{Backlogs, Diagnosis, QueueMessages, Subscribers};
 use squorum_node::traffic::QueueTraffic;
 
 #[derive(Debug)]
@@ -24,6 +24,7 @@ pub struct QueuesOverview {
     pub unresponsive: Vec<NodeId>,
     /// The shards of which no replica responded. Their messages are missing from the counts.
     pub uncounted_shards: Vec<ShardId>,
+    pub subscribers: Arc<Subscribers>,
     pub(super) backlogs: Arc<Backlogs>,
     /// The wall-clock time of the overview.
     pub at: Timestamp,
@@ -37,8 +38,10 @@ pub struct QueueOverview {
     pub messages: QueueMessages,
     /// The combined traffic statistics of all members that responded.
     pub traffic: QueueTraffic,
-    /// Whether this queue is the dead-letter queue of another queue.
+    /// Whether this queue is the dead-letter queue of another queue or of a subscription.
     pub is_dead_letter_queue: bool,
+    /// The keys of the tags that look like controls but have no effect.
+    pub inactive_tags: Vec<String>,
     /// The queue's problems, most serious first.
     pub problems: Vec<Diagnosis>,
 }

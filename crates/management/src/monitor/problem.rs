@@ -29,6 +29,14 @@ pub enum Problem {
         /// The time until the oldest message expires, if that will be soon.
         time_left: Option<Duration>,
     },
+    /// Messages will expire unless the pause ends early.
+    PauseOutlastsRetention,
+    Paused,
+    /// Messages are waiting for a mapping that is disabled. Contains the ARN of its function.
+    MappingPaused(String),
+    Full,
+    /// Messages are waiting, and the consumers already use what the limits allow.
+    Limited,
     NoConsumer,
     Backlog,
     DeadLetters {
@@ -36,6 +44,9 @@ pub enum Problem {
         held: u64,
     },
     HoldsDeadLetters,
+    /// A failing message would expire while it waits for its retries, which take this long.
+    RetriesOutlastRetention(Duration),
+    InactiveControls,
 }
 
 impl Problem {
@@ -50,6 +61,13 @@ impl Problem {
             Problem::Backlog => Some(5),
             Problem::DeadLetters { .. } => Some(6),
             Problem::HoldsDeadLetters => Some(7),
+            Problem::PauseOutlastsRetention => Some(8),
+            Problem::Paused => Some(9),
+            Problem::MappingPaused(_) => Some(10),
+            Problem::Full => Some(11),
+            Problem::Limited => Some(12),
+            Problem::RetriesOutlastRetention(_) => Some(13),
+            Problem::InactiveControls => Some(14),
             Problem::FailingFunction(_)
             | Problem::BlockedGroup(_)
             | Problem::PoisonMessage(_)

@@ -1,5 +1,6 @@
 //! Records the history, and copies it from another member after a restart.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,7 +12,7 @@ use tokio::time::{Instant, sleep};
 
 use super::collector::{Collector, Onsets};
 use super::history::{FINE_STEP_MS, History, PAGES_MAX};
-use super::{Freshness, Monitor};
+use super::{Freshness, Monitor, OutcomeCounts};
 use squorum_node::error::internal;
 use squorum_node::proposals::Client;
 
@@ -23,11 +24,16 @@ const COPY_TIMEOUT: Duration = Duration::from_secs(5);
 const KEPT_SLOTS: usize = 6;
 
 impl Monitor {
-    /// Records a sample of all queues every ten seconds while this node is a recorder. The future
-    /// never completes.
-    pub async fn record_history(self: &Arc<Self>) {
+    /// Records a sample of all queues every ten seconds while this node is a recorder. Every node
+    /// also records its own outcomes, including the totals that `published` returns. The future never
+    /// completes.
+    pub async fn record_history(
+        self: &Arc<Self>,
+        published: impl Fn() -> BTreeMap<String, OutcomeCounts>,
+    ) {
         let (mut attempts, mut idle_slots) = (COPY_ATTEMPTS, 0);
         loop {
+            self.record_outcomes(published());
             if self.is_recorder() {
                 idle_slots = 0;
                 if attempts > 0 {

@@ -6,7 +6,7 @@ use super::Monitor;
 use futures::future::join_all;
 use squorum_cluster::merge_drops;
 use squorum_functions::PushHost;
-use squorum_proto::gateway::{ReadTrafficRequest, ReadTrafficResponse};
+use squorum_proto::gateway::{OutcomeSample, ReadTrafficRequest, ReadTrafficResponse};
 use squorum_proto::push::{DropReport, JobReport};
 use squorum_types::{NodeId, QueueId};
 use tokio::time::Instant;
@@ -26,6 +26,7 @@ pub(crate) struct Report {
     pub(super) queues: Vec<(QueueId, QueueTraffic)>,
     pub(super) failing_jobs: Vec<JobReport>,
     pub(super) drops: Vec<DropReport>,
+    pub(super) outcomes: Vec<OutcomeSample>,
     /// A number that changes when the member restarts.
     pub(super) process: u64,
 }
@@ -34,10 +35,10 @@ impl Monitor {
     /// Returns a queue's traffic statistics, including its busiest senders and receivers.
     pub async fn clients(&self, queue: QueueId) -> QueueTraffic {
         let request = ReadTrafficRequest {
-            changed_within_ms: None,
             queue: Some(queue.0),
+            ..ReadTrafficRequest::default()
         };
-        let reports = self.ask_members(|_| request).await.into_iter();
+        let reports = self.ask_members(|_| request.clone()).await.into_iter();
         let queues = reports
             .filter_map(|(_, report)| report)
             .flat_map(|report| report.queues);
@@ -53,9 +54,9 @@ impl Monitor {
     pub async fn drops(&self) -> Vec<DropReport> {
         let request = ReadTrafficRequest {
             changed_within_ms: Some(0),
-            queue: None,
+            ..ReadTrafficRequest::default()
         };
-        let responses = self.ask_members(|_| request).await;
+        let responses = self.ask_members(|_| request.clone()).await;
         let reports = responses.iter().filter_map(|(_, report)| report.as_ref());
         merge_drops(reports.flat_map(|report| &report.drops))
     }
@@ -95,6 +96,12 @@ impl Monitor {
 
     pub(crate) fn local_report(&self, request: &ReadTrafficRequest) -> Report {
         let traffic = &self.gateway.activity.traffic;
+        if let Some(query) = &request.outcomes {
+            return Report {
+                outcomes: self.outcomes.lock().read(query),
+                ..Report::default()
+            };
+        }
         if let Some(queue) = request.queue.map(QueueId) {
             let queues = Vec::from_iter(traffic.read_clients(queue).map(|it| (queue, it)));
             return Report {
@@ -107,6 +114,7 @@ impl Monitor {
             queues: traffic.read(request.changed_within_ms.map(Duration::from_millis)),
             failing_jobs: self.gateway.push_activity().problems(JOBS_MAX).0,
             drops: self.gateway.local_drops(JOBS_MAX),
+            outcomes: Vec::new(),
         }
     }
 }
@@ -121,6 +129,7 @@ impl From<ReadTrafficResponse> for Report {
                 .collect(),
             failing_jobs: response.failing_jobs,
             drops: response.drops,
+            outcomes: response.outcomes,
             process: response.process,
         }
     }
@@ -135,6 +144,7 @@ impl From<Report> for ReadTrafficResponse {
                 .collect(),
             failing_jobs: report.failing_jobs,
             drops: report.drops,
+            outcomes: report.outcomes,
             process: report.process,
         }
     }

@@ -58,6 +58,15 @@ fn encode_problem(queue: QueueId, diagnosis: &Diagnosis) -> proto::QueueProblem 
         Problem::Backlog => Kind::Backlog(Nothing {}),
         Problem::DeadLetters { held } => Kind::DeadLetters(*held),
         Problem::HoldsDeadLetters => Kind::HoldsDeadLetters(Nothing {}),
+        Problem::Paused => Kind::Paused(Nothing {}),
+        Problem::Limited => Kind::Limited(Nothing {}),
+        Problem::Full => Kind::Full(Nothing {}),
+        Problem::PauseOutlastsRetention => Kind::PauseOutlastsRetention(Nothing {}),
+        Problem::InactiveControls => Kind::InactiveControls(Nothing {}),
+        Problem::MappingPaused(function) => Kind::MappingPaused(function.clone()),
+        Problem::RetriesOutlastRetention(time) => {
+            Kind::RetriesOutlastRetention(time.as_millis() as u64)
+        }
     };
     proto::QueueProblem {
         queue: queue.0,
@@ -83,6 +92,15 @@ pub(super) fn decode_problem(message: proto::QueueProblem) -> Option<Diagnosis> 
         Kind::Backlog(_) => Problem::Backlog,
         Kind::DeadLetters(held) => Problem::DeadLetters { held },
         Kind::HoldsDeadLetters(_) => Problem::HoldsDeadLetters,
+        Kind::Paused(_) => Problem::Paused,
+        Kind::Limited(_) => Problem::Limited,
+        Kind::Full(_) => Problem::Full,
+        Kind::PauseOutlastsRetention(_) => Problem::PauseOutlastsRetention,
+        Kind::InactiveControls(_) => Problem::InactiveControls,
+        Kind::MappingPaused(function) => Problem::MappingPaused(function),
+        Kind::RetriesOutlastRetention(ms) => {
+            Problem::RetriesOutlastRetention(Duration::from_millis(ms))
+        }
     };
     let since = Timestamp(message.since_ms);
     Some(Diagnosis { problem, since })

@@ -122,10 +122,13 @@ pub fn has_literal_body(stored: &StoredMessage) -> bool {
     })
 }
 
-/// If the envelope was encrypted with a KMS data key, returns the name of that key.
-pub(crate) fn kms_data_key_of(envelope: Bytes) -> Option<String> {
-    let name = proto::MessageEnvelope::decode(envelope).ok()?.key_id;
-    is_kms_data_key(&name).then_some(name)
+/// Returns the names of the KMS data keys that encrypt the content and the cause of an envelope.
+pub(crate) fn kms_data_keys_of(envelope: Bytes) -> impl Iterator<Item = String> {
+    let envelope = proto::MessageEnvelope::decode(envelope).unwrap_or_default();
+    let cause = proto::Cause::decode(envelope.cause).unwrap_or_default();
+    let of_cause = Some(cause.key_id).filter(|name| *name != envelope.key_id);
+    let names = of_cause.into_iter().chain([envelope.key_id]);
+    names.filter(|name| is_kms_data_key(name))
 }
 
 fn decode(stored: &StoredMessage) -> Result<(MessageEnvelope, Labels), DecryptError> {

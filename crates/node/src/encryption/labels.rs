@@ -46,6 +46,10 @@ impl Labels {
         if let Some(addressee) = &self.addressee {
             envelope = notification::delivered_envelope(envelope, addressee, queue)?;
         }
+        // The runner of a delivery queue builds the notification later, and needs that ID too.
+        if queue.name.is_internal() {
+            return Some(envelope);
+        }
         for change in self.id_changes {
             match change.kind? {
                 Kind::MessageId(id) => envelope.id = MessageId(id.as_ref().try_into().ok()?),

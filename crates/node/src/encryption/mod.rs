@@ -8,6 +8,7 @@
 //! ```text
 //! keys        account keys and the data keys derived from them
 //! content     encryption and decryption of message fields
+//! causes      encryption and decryption of the causes of dead letters
 //! labels      unencrypted fields that shards append to a message
 //! queue_keys  KMS keys that queues select with KmsMasterKeyId
 //! data_keys   unwrapping of the KMS data keys of stored messages
@@ -15,6 +16,7 @@
 //! state       whether this node has the keys that it needs
 //! ```
 
+mod causes;
 mod content;
 mod data_keys;
 mod keys;
@@ -30,7 +32,8 @@ use parking_lot::Mutex;
 use squorum_encryption::MasterKeyRing;
 use squorum_meta::ClusterId;
 
-pub(crate) use self::content::kms_data_key_of;
+pub(crate) use self::causes::encode_cause;
+pub(crate) use self::content::kms_data_keys_of;
 pub use self::content::{DecryptError, has_literal_body, id_and_group, id_and_sent_at};
 use self::data_keys::DataKeys;
 use self::keys::AccountKeyCache;

@@ -179,6 +179,11 @@ impl Gateway {
     fn may_hand_off(&self, queue: &QueueInfo, shard: &ShardHandle, send: &SendMessages) -> bool {
         let received_max = send.messages.len() as u64 + RECEIVE_MESSAGES.end().unsigned_abs();
         shard.has_leader()
+            && queue
+                .controls
+                .paused_until
+                .is_none_or(|it| it <= self.groups.meta.wall())
+            && !queue.controls.limits.is_any()
             && self
                 .in_flight_capacity(queue)
                 .is_ok_and(|it| it >= received_max)

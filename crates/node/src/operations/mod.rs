@@ -11,6 +11,7 @@
 //! - `push` supports the runner of mappings and subscriptions, which is otherwise an ordinary
 //!   consumer.
 
+mod controls;
 mod creation;
 mod execute;
 mod gateway;

@@ -19,7 +19,7 @@ use squorum_types::{Caller, Feature, Partition, QueueArn, ShardId, tenant_of};
 use tokio::time::timeout;
 
 use super::send::reported_id;
-use crate::encryption::MessageKey;
+use crate::encryption::{MessageKey, encode_cause};
 use crate::error::unavailable;
 use crate::operations::Gateway;
 use crate::quotas::Reservation;
@@ -115,6 +115,13 @@ impl Gateway {
                     .reserve(&self.groups.store, account, bytes)
                     .await?,
             );
+            if let Some(limit) = recipient.queue.controls.limits.messages_max
+                && recipient.cause.is_none()
+                && self.space_in(&recipient.queue).await == Some(0)
+            {
+                let queue = recipient.queue.name.clone();
+                return Err(ServiceError::QueueFull { queue, limit });
+            }
             let partition = self.partition_for_copy(&recipient.queue, publication, topic_shard)?;
             self.admit_to_disks(partition.shard, recipient.queue.id, bytes)?;
             if partition.shard == topic_shard {
@@ -123,7 +130,7 @@ impl Gateway {
                     .await?;
             }
             let key = self.encryptor.message_key(&recipient.queue).await?;
-            let recipient = self.address_copy(publication, recipient, partition)?;
+            let recipient = self.address_copy(publication, recipient, partition, key.as_deref())?;
             let identity = |key: &Option<_>| key.as_ref().map(Arc::as_ptr);
             match by_key
                 .iter_mut()
@@ -158,6 +165,7 @@ impl Gateway {
         publication: &Publication,
         recipient: &Recipient,
         partition: Partition,
+        message_key: Option<&MessageKey>,
     ) -> Result<proto::Recipient, ServiceError> {
         let Publication {
             id,
@@ -170,7 +178,10 @@ impl Gateway {
             .cluster_keys
             .deduplication_key(queue.deduplication_key)?;
         let hash = routing::deduplication_hash(queue, key.as_deref(), group_id, deduplication_id);
+        let cause = recipient.cause.as_ref();
+        let cause = cause.filter(|_| self.groups.meta.has_feature(Feature::Causes));
         Ok(proto::Recipient {
+            cause: cause.map_or_else(Bytes::new, |it| encode_cause(it, message_key)),
             partition: Some(partition.id.into()),
             shard: partition.shard.0.into(),
             subscription: Bytes::copy_from_slice(&recipient.subscription.0),
@@ -216,7 +227,8 @@ impl Topics for Gateway {
 
     fn record_drop(&self, subscription: &SubscriptionArn, reason: &str) -> Option<u64> {
         let (arn, now) = (subscription.to_string(), self.groups.meta.wall());
-        self.push.drops.lock().record(arn, reason, now)
+        let series = || self.entropy.next_u64();
+        self.push.drops.lock().record(arn, reason, now, series)
     }
 
     async fn publish(

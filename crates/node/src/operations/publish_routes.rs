@@ -66,6 +66,8 @@ impl Gateway {
             let group_id = &publication.group_id;
             let id = PartitionId::for_message_group(queue.id, queue.partition_count, group_id);
             queue.partition(id.index, count)
+        } else if queue.is_confined() {
+            queue.partition(0, count)
         } else {
             let shards = usize::from(self.groups.shards.count());
             let turn = turn_of(std::slice::from_ref(publication));

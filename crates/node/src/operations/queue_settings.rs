@@ -1,12 +1,13 @@
 //! Implements the actions for a queue's tags, and `AddPermission` and `RemovePermission`.
 //!
-//! Tags are stored only in the metadata group. The policy that permissions edit is an ordinary queue
-//! attribute, so its new version is propagated to the shards before the response is sent.
+//! Tags are stored only in the metadata group. A change to a control, or to the policy that permissions
+//! edit, is a new version of the queue, which is propagated to the shards before the response is sent.
 
 use squorum_meta::command::{
     AddPermission, PermissionOutcome, RemovePermission, TagQueue, TagsOutcome, UntagQueue,
 };
 use squorum_meta::{Command, Outcome, WorkKind};
+use squorum_types::controls::Control;
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{Caller, Permission, QueueTags};
 
@@ -28,12 +29,18 @@ impl Gateway {
         let replaced = old.iter().filter(|(key, _)| tags.contains_key(*key));
         let growth = pair_bytes(tags.iter()) as i64 - pair_bytes(replaced) as i64;
         let _reservation = self.quotas.reserve_metadata(&queue.account, growth)?;
+        let controls = self.controls_in(&tags)?;
         let tag = TagQueue {
             queue: queue.id,
             tags,
+            controls,
         };
         let command = Command::TagQueue(Box::new(tag));
-        self.change_tags(caller, queue, &command).await
+        self.change_tags(caller, queue, &command).await?;
+        if controls.is_some() {
+            self.await_controls(queue).await?;
+        }
+        Ok(())
     }
 
     pub(crate) async fn untag_queue(
@@ -42,12 +49,17 @@ impl Gateway {
         queue: &QueueInfo,
         keys: Vec<String>,
     ) -> Result<(), ServiceError> {
+        let has_controls = keys.iter().any(|key| Control::from_key(key).is_some());
         let untag = UntagQueue {
             queue: queue.id,
             keys,
         };
         let command = Command::UntagQueue(Box::new(untag));
-        self.change_tags(caller, queue, &command).await
+        self.change_tags(caller, queue, &command).await?;
+        if has_controls {
+            self.await_controls(queue).await?;
+        }
+        Ok(())
     }
 
     async fn change_tags(

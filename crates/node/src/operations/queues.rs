@@ -71,6 +71,7 @@ impl Gateway {
             given,
             partition_count: partitions.count,
             request_id: self.request_id(),
+            controls: self.controls_in(&tags)?,
             tags,
             allows_recent_deletion: self.limits.immediate_recreate_and_purge,
             deduplication_key,

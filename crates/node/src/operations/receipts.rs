@@ -4,13 +4,17 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use bytes::Bytes;
 use futures::future::join_all;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::{ChangeVisibility, Delete, DeliveryReference, VisibilityChange};
+use squorum_types::cause::{Cause, CauseKind};
+use squorum_types::controls::Controls;
 use squorum_types::service::{ChangeVisibilityEntry, MessageError, QueueInfo, ServiceError};
 use squorum_types::{Feature, PartitionId, QueueId, ReceiptHandle, lease_handle};
 
 use super::execute::{entry_results, message_error};
+use crate::encryption::encode_cause;
 use crate::operations::Gateway;
 use crate::requests::RequestOptions;
 
@@ -120,6 +124,10 @@ impl Gateway {
                 *result = Ok(());
             }
         }
+        let causes = &match entries.iter().any(|entry| entry.error.is_some()) {
+            true => Box::pin(self.causes_of(queue, entries)).await,
+            false => Vec::new(),
+        };
         let calls = by_partition
             .into_iter()
             .map(|(partition, grouped)| async move {
@@ -130,6 +138,7 @@ impl Gateway {
                         delivery: Some(*delivery),
                         visibility_timeout_ms,
                         is_lease: leased(*position).is_some(),
+                        cause: causes.get(*position).cloned().unwrap_or_default(),
                     }
                 });
                 let changes: Vec<_> = changes.collect();
@@ -150,6 +159,33 @@ impl Gateway {
                 (grouped, result)
             });
         merge(results, join_all(calls).await)
+    }
+
+    /// Encodes the error of each entry. Returns an empty list if the shards have no use for them.
+    async fn causes_of(&self, queue: &QueueInfo, entries: &[ChangeVisibilityEntry]) -> Vec<Bytes> {
+        let is_stored = queue.attributes.redrive_policy.is_some();
+        if !self.groups.meta.has_feature(Feature::Causes)
+            || (!is_stored && queue.controls == Controls::default())
+        {
+            return Vec::new();
+        }
+        // The change must not fail for lack of a key, so the text is left out in that case.
+        let key = match is_stored {
+            true => self.encryptor.message_key(queue).await.ok(),
+            false => None,
+        };
+        let encode = |error: &String| {
+            let cause = Cause {
+                kind: CauseKind::Error,
+                at: self.groups.meta.wall(),
+                text: key.as_ref().map(|_| error.clone()).unwrap_or_default(),
+            };
+            encode_cause(&cause, key.as_ref().and_then(Option::as_deref))
+        };
+        let errors = entries.iter().map(|entry| entry.error.as_ref());
+        errors
+            .map(|it| it.map_or_else(Bytes::new, encode))
+            .collect()
     }
 }
 

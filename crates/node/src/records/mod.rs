@@ -121,6 +121,11 @@ pub fn requires_peer_tls(store: &StateStore) -> Result<bool, StoreError> {
 }
 
 impl RecordStore {
+    /// Returns a number that changes whenever a record in the local replica does.
+    pub fn revision(&self) -> u64 {
+        self.meta.identities.revision()
+    }
+
     /// Returns the maximum age of the metadata that a node may use to authorize requests.
     fn age_max(&self, state: AccessState) -> Duration {
         let age = self.view.limits().metadata_age();

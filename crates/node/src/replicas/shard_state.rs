@@ -8,8 +8,8 @@ use squorum_cluster::{DigestAt, LogClock, Stamp};
 use squorum_consensus::ReplicatedState;
 use squorum_proto::queue::Entry;
 use squorum_queue::{
-    CommandOutcome, Discards, Limits, PartitionStatus, Shard, ShardApplyResult,
-    read_scheduled_message_statuses, read_statuses,
+    CommandOutcome, Discards, Limits, PartitionStatus, Shard, ShardApplyResult, read_statuses,
+    read_wall_clock_statuses,
 };
 use squorum_store::{Key, Overlay, StateStore, StoreError, View};
 use squorum_types::{Feature, PartitionId, ShardId, Timestamp};
@@ -185,8 +185,8 @@ impl ReplicatedState for ShardState {
             self.replaced = Some(stored_statuses(txn, self.id, &self.shard)?);
         } else if self.shard.wall_ahead_ms() != wall_ahead_ms && !self.shard.is_incomplete() {
             // The offset between the log clock and the wall clock has changed. Scheduled messages
-            // follow the wall clock, so we have to recompute when they are due.
-            let waiting = read_scheduled_message_statuses(txn, self.id)?;
+            // and pauses follow the wall clock, so we have to recompute when they are due.
+            let waiting = read_wall_clock_statuses(txn, self.id)?;
             let waiting = waiting.into_iter();
             self.statuses
                 .extend(waiting.map(|(partition, status)| (partition, Some(status))));

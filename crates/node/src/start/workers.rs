@@ -131,7 +131,7 @@ impl Workers<'_> {
     fn spawn_shard_workers(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
         let (meta, shards) = (&self.gateway.groups.meta, &self.gateway.groups.shards);
         let quotas = Arc::clone(&self.parts.quotas);
-        let mover = Mover::new(meta.clone(), shards.clone(), quotas);
+        let mover = Mover::new(meta.clone(), shards.clone(), quotas, self.started.clone());
         tasks.spawn(mover.run(shutdown.clone()));
         let replicas = ReplicaManager {
             parts: self.parts.clone(),

@@ -6,6 +6,7 @@
 mod checkpointer;
 mod confirmer;
 mod controller;
+mod credit_courier;
 mod disk_manager;
 mod feature_levels;
 mod key_rewrapper;

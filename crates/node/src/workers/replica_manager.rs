@@ -11,6 +11,7 @@ use squorum_types::{GroupId, NodeId, ShardId, Timestamp};
 use tokio::sync::watch;
 
 use super::OutboxRelay;
+use super::credit_courier::CreditCourier;
 use super::shard_restart::{pending_restart, restart_alone};
 use super::ticker::Ticker;
 use crate::disk_admission::DiskAdmission;
@@ -54,7 +55,7 @@ impl ReplicaManager {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         self.parts.transport.halve_heartbeats();
         for replica in self.shards.replicas() {
-            self.spawn_relay(replica);
+            self.spawn_carriers(replica);
         }
         let (mut membership, mut deletions) = (self.parts.membership.watch(), Deletions::new());
         loop {
@@ -155,7 +156,7 @@ impl ReplicaManager {
 
     async fn start(&self, shard: &ShardHandle) -> Result<(), NodeError> {
         let known = self.parts.membership.watch().get();
-        self.spawn_relay(start_replica(&self.parts, shard, &known).await?);
+        self.spawn_carriers(start_replica(&self.parts, shard, &known).await?);
         tracing::info!(group = %shard.group_id(), "started a replica");
         Ok(())
     }
@@ -237,7 +238,8 @@ impl ReplicaManager {
         is_surplus.then_some(placed.settled_index)
     }
 
-    fn spawn_relay(&self, replica: Arc<Replica>) {
+    /// Spawns the workers that carry messages and credit to other shards.
+    fn spawn_carriers(&self, replica: Arc<Replica>) {
         let relay = OutboxRelay {
             own: Arc::clone(&replica),
             store: self.parts.store.clone(),
@@ -249,6 +251,11 @@ impl ReplicaManager {
             gateway: self.gateway.clone(),
         };
         replica.spawn(relay.run());
+        let courier = CreditCourier {
+            own: Arc::clone(&replica),
+            gateway: self.gateway.clone(),
+        };
+        replica.spawn(courier.run());
     }
 }
 

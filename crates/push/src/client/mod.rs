@@ -13,9 +13,11 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use http::{Request, Response};
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
+use hyper::body::Incoming;
 use hyper_util::client::legacy::Client;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
 use squorum_functions::EndpointUrl;
+use squorum_types::cause::TEXT_BYTES_MAX;
 use thiserror::Error;
 use tokio::time::timeout;
 
@@ -25,7 +27,7 @@ pub(crate) use self::connector::Resolver;
 /// Time after which an unused connection is closed. Many servers close theirs after two to five
 /// seconds, and a request that crosses the server's close fails.
 const IDLE_TIMEOUT: Duration = Duration::from_millis(1_500);
-/// Limits on reading a response body that is not needed. We read it only to reuse the connection.
+/// Limits on reading a body whose start suffices. We read the rest only to reuse the connection.
 const IGNORED_BYTES_MAX: usize = 64 * 1024;
 const IGNORED_TIMEOUT: Duration = Duration::from_millis(250);
 
@@ -44,8 +46,8 @@ pub trait Transport: Send + Sync + 'static {
 pub enum BodyLimit {
     /// A longer body is an error.
     Bytes(usize),
-    /// Only the status and the headers matter, and the body is returned empty.
-    Ignore,
+    /// Only the start of the body is returned, and a failure to read the body is ignored.
+    Start,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -108,12 +110,7 @@ impl HttpClient {
         })?;
         let (head, body) = response.into_parts();
         let BodyLimit::Bytes(bytes_max) = limit else {
-            let _ = timeout(
-                IGNORED_TIMEOUT,
-                Limited::new(body, IGNORED_BYTES_MAX).collect(),
-            )
-            .await;
-            return Ok(Response::from_parts(head, Bytes::new()));
+            return Ok(Response::from_parts(head, read_start(body).await));
         };
         match Limited::new(body, bytes_max).collect().await {
             Ok(body) => Ok(Response::from_parts(head, body.to_bytes())),
@@ -123,6 +120,21 @@ impl HttpClient {
             Err(error) => Err(TransportError::ConnectionLost(root_cause(&*error))),
         }
     }
+}
+
+async fn read_start(mut body: Incoming) -> Bytes {
+    let (mut start, mut length) = (Vec::new(), 0);
+    let read = async {
+        while length <= IGNORED_BYTES_MAX
+            && let Some(Ok(frame)) = body.frame().await
+        {
+            let data = frame.into_data().unwrap_or_default();
+            length += data.len();
+            start.extend(data.iter().take(TEXT_BYTES_MAX - start.len()));
+        }
+    };
+    let _ = timeout(IGNORED_TIMEOUT, read).await;
+    start.into()
 }
 
 impl Transport for HttpClient {

@@ -267,14 +267,14 @@ impl<S: Source> Batch<S> {
     }
 
     /// Makes failed messages return when the consumer's retry timeout has passed since they were
-    /// received, unless the handler has chosen another time.
-    pub(crate) async fn retry(&self, messages: &[Held], consumer: &impl Consumer) {
+    /// received, unless the handler has chosen another time or the queue has a retry delay.
+    pub(crate) async fn retry(&self, messages: &[Held], error: &str, consumer: &impl Consumer) {
         if messages.is_empty() || self.covered_retry.is_some() {
             return;
         }
         let timeout = consumer.retry_timeout(&*self.source).await;
         let delay = |held: &Held| RETRY_DELAY_MIN.max(held.remaining(timeout.unwrap_or_default()));
-        self.hide(messages, delay).await;
+        self.change(messages, delay, Some(error)).await;
     }
 
     /// Sets the time for which each message remains hidden, counting from now. Returns `false` if
@@ -284,12 +284,22 @@ impl<S: Source> Batch<S> {
         messages: impl IntoIterator<Item = &'a Held>,
         duration: impl Fn(&Held) -> Duration,
     ) -> impl Future<Output = bool> + Send {
+        self.change(messages, duration, None)
+    }
+
+    fn change<'a>(
+        &self,
+        messages: impl IntoIterator<Item = &'a Held>,
+        duration: impl Fn(&Held) -> Duration,
+        error: Option<&str>,
+    ) -> impl Future<Output = bool> + Send {
         let entry = |held: &Held| ChangeVisibilityEntry {
             handle: match self.uses_lease_handles {
                 true => lease_handle::from_receipt_handle(&held.message.receipt_handle),
                 false => held.message.receipt_handle.clone(),
             },
             visibility_timeout_seconds: seconds(duration(held)),
+            error: error.map(str::to_owned),
         };
         let entries = Vec::from_iter(messages.into_iter().map(entry));
         let source = Arc::clone(&self.source);

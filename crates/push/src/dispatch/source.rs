@@ -30,6 +30,7 @@ pub trait Source: Send + Sync + 'static {
         let probe = ChangeVisibilityEntry {
             handle: lease_handle::PROBE.to_owned(),
             visibility_timeout_seconds: 0,
+            error: None,
         };
         let results = self.change_visibility(vec![probe]);
         async { matches!(results.await.as_deref(), Ok([Ok(())])) }

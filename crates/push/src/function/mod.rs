@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::{HeaderMap, StatusCode};
 use squorum_functions::CallResult;
+use squorum_types::cause::{TEXT_BYTES_MAX, truncate};
 
 pub(crate) use self::remote::RemoteFunction;
 
@@ -43,7 +44,7 @@ pub enum Outcome {
     /// The function succeeded and returned this value.
     Returned(Bytes),
     /// The function saw the event, or may have seen it, and did not succeed.
-    Failed(String),
+    Failed(Failure),
     /// The function did not process the event, because it is down or throttled.
     Unavailable {
         reason: String,
@@ -51,6 +52,41 @@ pub enum Outcome {
         /// The HTTP status, if there was a response.
         status: Option<StatusCode>,
     },
+}
+
+/// The description of a failed call.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Failure {
+    /// The description for the log and the status.
+    pub reason: String,
+    /// The description for a dead letter, if it is a different one. It can quote the message.
+    details: Option<String>,
+}
+
+impl From<String> for Failure {
+    fn from(reason: String) -> Failure {
+        Failure {
+            reason,
+            details: None,
+        }
+    }
+}
+
+impl Failure {
+    /// Adds the start of a response, or the message of an error, to the text of the cause.
+    pub(crate) fn quoting(reason: String, response: &[u8]) -> Failure {
+        let start = String::from_utf8_lossy(&response[..response.len().min(TEXT_BYTES_MAX)]);
+        let start = Some(start.trim()).filter(|it| !it.is_empty());
+        Failure {
+            details: start.map(|start| format!("{reason}: {start}")),
+            reason,
+        }
+    }
+
+    /// Returns the text of a dead letter's cause.
+    pub(crate) fn cause(&self) -> &str {
+        truncate(self.details.as_ref().unwrap_or(&self.reason))
+    }
 }
 
 impl Invocation {
@@ -74,7 +110,7 @@ impl Outcome {
     pub(crate) fn call_result(&self) -> CallResult<'_> {
         match self {
             Outcome::Returned(_) => CallResult::Success,
-            Outcome::Failed(reason) => CallResult::Error(reason),
+            Outcome::Failed(failure) => CallResult::Error(&failure.reason),
             Outcome::Unavailable { reason, .. } => CallResult::Throttle(reason),
         }
     }

@@ -160,7 +160,7 @@ impl Function for RemoteFunction {
             Duration::ZERO
         };
         let limit = match format {
-            Format::Sqsd => BodyLimit::Ignore,
+            Format::Sqsd => BodyLimit::Start,
             Format::Invoke | Format::Http => BodyLimit::Bytes(PAYLOAD_BYTES_MAX),
         };
         let response = match self.settings().is_emulator() {
@@ -177,10 +177,10 @@ impl Function for RemoteFunction {
             Ok(Err(error @ TransportError::NotConnected(_))) => {
                 Outcome::unavailable(error.to_string())
             }
-            Ok(Err(error)) => Outcome::Failed(error.to_string()),
+            Ok(Err(error)) => Outcome::Failed(error.to_string().into()),
             Err(_) => {
                 let seconds = timeout.as_secs();
-                Outcome::Failed(format!("the function timed out after {seconds} s"))
+                Outcome::Failed(format!("the function timed out after {seconds} s").into())
             }
         }
     }

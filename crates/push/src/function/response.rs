@@ -2,7 +2,7 @@
 //!
 //! The description of a failure is logged and shown to operators, who may not be allowed to read
 //! messages. It therefore includes the type of a function error but never its message, which often
-//! quotes the event.
+//! quotes the event. Only the cause of a dead letter has the message.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use http::{Response, StatusCode};
 use squorum_functions::{Format, FunctionSettings};
 use squorum_topics::json::{Document, Value};
 
-use super::Outcome;
+use super::{Failure, Outcome};
 
 const FUNCTION_ERROR: &str = "x-amz-function-error";
 /// The header in which Lambda names an error of the `Invoke` action.
@@ -41,7 +41,9 @@ enum BodyError {
 pub(super) fn interpret(function: &FunctionSettings, response: Response<Bytes>) -> Outcome {
     let (head, body) = response.into_parts();
     if let Some(reason) = function_error(function, &head, &body) {
-        return Outcome::Failed(reason);
+        let message = error_message(&body);
+        let quoted = message.as_ref().map_or(&body[..], String::as_bytes);
+        return Outcome::Failed(Failure::quoting(reason, quoted));
     }
     let reason = format!("the function responded with HTTP {}", head.status);
     let is_unavailable = match (function.format, head.status.as_u16()) {
@@ -56,7 +58,7 @@ pub(super) fn interpret(function: &FunctionSettings, response: Response<Bytes>) 
         _ => false,
     };
     if !is_unavailable {
-        return Outcome::Failed(reason);
+        return Outcome::Failed(Failure::quoting(reason, &body));
     }
     let seconds = header(&head, RETRY_AFTER.as_str()).and_then(|value| value.parse().ok());
     Outcome::Unavailable {
@@ -120,6 +122,15 @@ fn body_error(body: &[u8]) -> Option<BodyError> {
     })
 }
 
+fn error_message(body: &[u8]) -> Option<String> {
+    let text = String::from_utf8_lossy(body);
+    let document = Document::parse(&*text)?;
+    match document.root().get("errorMessage")?.value() {
+        Value::String(message) => Some(message.to_string()),
+        _ => None,
+    }
+}
+
 fn header<'a>(head: &'a Parts, name: &str) -> Option<&'a str> {
     head.headers.get(name)?.to_str().ok()
 }
@@ -129,6 +140,8 @@ mod tests {
     #![allow(clippy::unwrap_used)]
 
     use squorum_functions::EndpointUrl;
+
+    use squorum_functions::CallResult;
 
     use super::*;
 
@@ -223,7 +236,7 @@ mod tests {
                 &function("/", Format::Http),
                 response.body(body.into()).unwrap(),
             );
-            assert_eq!(outcome, Outcome::Failed(expected.to_owned()));
+            assert_eq!(outcome.call_result(), CallResult::Error(expected));
         }
     }
 }

@@ -18,13 +18,16 @@ use tokio::time::Instant;
 pub use self::event::unknown_filter_key;
 use self::event::{EventFormat, text_of};
 use crate::dispatch::{Concurrency, Feedback, Held, LEASE_MARGIN};
-use crate::{Batch, Budget, Consumer, Function, Invocation, Outcome, Plan, Recorder, Source, Turn};
+use crate::{
+    Batch, Budget, Consumer, Failure, Function, Invocation, Outcome, Plan, Recorder, Source, Turn,
+};
 
 /// The margin that Lambda adds if the queue's visibility timeout does not cover the window.
 const WINDOW_MARGIN: Duration = Duration::from_secs(30);
 
 const IGNORED_FAILURES: &str = "the function reported batchItemFailures, but the messages were \
     deleted because ReportBatchItemFailures is not enabled";
+const ITEM_FAILURE: &str = "the function listed the message in batchItemFailures";
 const IGNORED_EXCLUSION: &str = "a filter has an anything-but rule that excludes every string; the \
     rule is ignored, because it would delete every message";
 
@@ -59,6 +62,8 @@ pub struct MappingConsumer<F> {
 struct Processed {
     succeeded: Vec<Held>,
     failed: Vec<Held>,
+    /// The reason that the messages in `failed` did not succeed.
+    failure: Failure,
     /// The messages that did not fit into the call, and whose FIFO group has a failed message.
     skipped: Vec<Held>,
 }
@@ -123,7 +128,7 @@ impl<F: Function> MappingConsumer<F> {
             }
             Outcome::Returned(response) if self.options.reports_item_failures => {
                 let ids = waiting[..count].iter().map(|it| it.message.id);
-                item_failures::read(&response, ids).map_err(|error| error.to_string())
+                item_failures::read(&response, ids).map_err(|error| error.to_string().into())
             }
             Outcome::Returned(response) => {
                 if item_failures::has_any(&response) {
@@ -131,19 +136,28 @@ impl<F: Function> MappingConsumer<F> {
                 }
                 Ok(vec![false; count])
             }
-            Outcome::Failed(reason) => Err(reason),
+            Outcome::Failed(failure) => Err(failure),
         };
         let (result, feedback) = match &has_failed {
             Ok(_) => (CallResult::Success, Feedback::Success),
-            Err(reason) if self.options.reports_item_failures => {
+            Err(Failure { reason, .. }) if self.options.reports_item_failures => {
                 (CallResult::Error(reason), Feedback::Neutral)
             }
-            Err(reason) => (CallResult::Error(reason), Feedback::Error),
+            Err(Failure { reason, .. }) => (CallResult::Error(reason), Feedback::Error),
         };
         recorder.call(result, started_at);
         turn.report(feedback);
-        let has_failed = has_failed.unwrap_or_else(|_| vec![true; count]);
         let mut processed = Processed::default();
+        let has_failed = match has_failed {
+            Ok(has_failed) => {
+                processed.failure = ITEM_FAILURE.to_owned().into();
+                has_failed
+            }
+            Err(failure) => {
+                processed.failure = failure;
+                vec![true; count]
+            }
+        };
         for (held, has_failed) in waiting.drain(..count).zip(has_failed) {
             match has_failed {
                 true => processed.failed.push(held),
@@ -160,7 +174,8 @@ impl<F: Function> MappingConsumer<F> {
         let succeeded = Vec::from_iter(processed.succeeded.iter().map(|it| &it.message));
         // Delete first, so that a FIFO group does not start again with a message that succeeded.
         batch.delete(succeeded).await;
-        batch.retry(&processed.failed, self).await;
+        let error = processed.failure.cause();
+        batch.retry(&processed.failed, error, self).await;
         // The failed messages block their groups for as long as necessary. If these messages stayed
         // hidden too, a group could not return at the time that the handler has chosen.
         batch.hide(&processed.skipped, |_| Duration::ZERO).await;

@@ -168,7 +168,7 @@ async fn run_on(
 }
 
 fn failed() -> Outcome {
-    Outcome::Failed(String::new())
+    Outcome::Failed(String::new().into())
 }
 
 fn unavailable() -> Outcome {

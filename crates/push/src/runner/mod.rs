@@ -8,6 +8,7 @@
 mod jobs;
 mod launcher;
 mod repair;
+mod saved_state;
 mod source;
 mod upgrade;
 
@@ -103,6 +104,7 @@ impl Runner {
             () = shutdown => {}
             () = self.follow_assignments() => {}
             () = repair::run(&*host) => {}
+            () = saved_state::run(&*host) => {}
             () = upgrade::run(&*host, started_at) => {}
         }
         self.jobs.clear();
@@ -154,6 +156,9 @@ impl Runner {
         for (id, job) in assigned {
             if self.jobs.get(&id).is_some_and(|old| old.job == job) {
                 continue;
+            }
+            if activity.job(&id).is_none() {
+                saved_state::resume(&*self.host, &id);
             }
             let flow = self
                 .jobs

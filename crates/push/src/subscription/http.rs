@@ -17,6 +17,7 @@ use tokio::time::timeout;
 
 use super::challenge::Challenge;
 use super::{Attempt, Pending, Slot};
+use crate::Failure;
 use crate::client::{BodyLimit, Transport, TransportError, post_to};
 
 pub(super) const TIMEOUT: Duration = Duration::from_secs(15);
@@ -80,19 +81,23 @@ impl HttpDelivery {
         known: &Mutex<Authentication>,
         pending: &Pending,
     ) -> Attempt {
-        let status = match timeout(TIMEOUT, self.exchange(url, known, pending)).await {
-            Ok(Ok(response)) => response.status(),
-            Ok(Err(reason)) => return Attempt::Failed(reason),
+        let response = match timeout(TIMEOUT, self.exchange(url, known, pending)).await {
+            Ok(Ok(response)) => response,
+            Ok(Err(reason)) => return Attempt::Failed(reason.into()),
             Err(_) => {
                 let seconds = TIMEOUT.as_secs();
-                return Attempt::Failed(format!("the endpoint did not respond within {seconds} s"));
+                let reason = format!("the endpoint did not respond within {seconds} s");
+                return Attempt::Failed(reason.into());
             }
         };
-        let reason = format!("the endpoint responded with HTTP {status}");
-        match status.as_u16() {
+        let failure = || {
+            let reason = format!("the endpoint responded with HTTP {}", response.status());
+            Failure::quoting(reason, response.body())
+        };
+        match response.status().as_u16() {
             200..=299 => Attempt::Delivered,
-            429 | 500.. => Attempt::Failed(reason),
-            _ => Attempt::Rejected(reason),
+            429 | 500.. => Attempt::Failed(failure()),
+            _ => Attempt::Rejected(failure()),
         }
     }
 
@@ -107,7 +112,7 @@ impl HttpDelivery {
         let request = request(url, pending)?;
         let response = match url.credentials() {
             Some(credentials) => Box::pin(self.authenticate(request, &credentials, known)).await,
-            None => self.transport.post(request, BodyLimit::Ignore).await,
+            None => self.transport.post(request, BodyLimit::Start).await,
         };
         response.map_err(|error| error.to_string())
     }
@@ -118,7 +123,7 @@ impl HttpDelivery {
         credentials: &(String, String),
         known: &Mutex<Authentication>,
     ) -> Result<Response<Bytes>, TransportError> {
-        let post = |request| self.transport.post(request, BodyLimit::Ignore);
+        let post = |request| self.transport.post(request, BodyLimit::Start);
         let (expected, mut first) = (*known.lock(), request.clone());
         let header = match expected {
             // Some servers close the connection after a challenge without announcing it. If the

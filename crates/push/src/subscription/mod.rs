@@ -20,6 +20,7 @@ use squorum_records::TypedRecords;
 use squorum_shares::Share;
 use squorum_topics::{DeliveryPolicy, SubscriptionArn, notification, records};
 use squorum_types::MessageId;
+use squorum_types::cause::CauseKind;
 use squorum_types::service::ReceivedMessage;
 use tokio::time::{Instant, sleep_until};
 
@@ -29,7 +30,9 @@ pub(crate) use self::http::{CONCURRENCY_MAX, HttpDelivery};
 use self::refusal::Refusals;
 use crate::dispatch::{Concurrency, Feedback, Held};
 use crate::function::RemoteFunction;
-use crate::{Batch, Budget, Consumer, Function, Invocation, Outcome, Plan, Recorder, Source, Turn};
+use crate::{
+    Batch, Budget, Consumer, Failure, Function, Invocation, Outcome, Plan, Recorder, Source, Turn,
+};
 
 /// Time before we try again if the cluster could not complete a step of the delivery.
 const RETRY_DELAY: Duration = Duration::from_secs(20);
@@ -71,9 +74,9 @@ struct Pending {
 enum Attempt {
     Delivered,
     /// The attempt failed, and is repeated if the delivery policy allows it.
-    Failed(String),
+    Failed(Failure),
     /// The endpoint rejected the notification, so repeating the attempt is pointless.
-    Rejected(String),
+    Rejected(Failure),
     /// The function is down or throttled. This does not count as an attempt.
     Postponed,
     /// The function does not exist or denies the call. The notification becomes a dead letter if
@@ -165,11 +168,16 @@ impl SubscriptionConsumer {
         *self.interval.lock() = rate.map_or(Duration::ZERO, |it| {
             Duration::from_secs_f64(1.0 / it.max(1) as f64)
         });
+        // A dead letter that SQS could not hold in raw form has lost its flag.
+        let is_raw = match notification.is_invalid_raw {
+            true => subscription.is_raw,
+            false => queued.is_raw,
+        };
         Ok(Some(Pending {
             subscription: self.arn.clone(),
             id: message.id,
             notification,
-            is_raw: queued.is_raw,
+            is_raw,
             policy,
             dead_letter_queue: subscription.dead_letter_queue,
         }))
@@ -201,7 +209,7 @@ impl SubscriptionConsumer {
                 let attempt = delivery.deliver(url, &self.authentication, pending).await;
                 let (result, feedback) = match &attempt {
                     Attempt::Failed(it) | Attempt::Rejected(it) => {
-                        (CallResult::Error(it), Feedback::Neutral)
+                        (CallResult::Error(&it.reason), Feedback::Neutral)
                     }
                     _ => (CallResult::Success, Feedback::Success),
                 };
@@ -242,12 +250,11 @@ impl SubscriptionConsumer {
         batch: &Batch<impl Source>,
         held: &Held,
         pending: Pending,
-        error: &str,
+        (kind, failure): (CauseKind, Failure),
     ) {
-        let recorder = &self.plan.recorder;
+        let (recorder, error) = (&self.plan.recorder, &failure.reason);
         if !pending.is_confirmation() {
-            let sent =
-                dead_letter::send(&*self.host, &self.may_dead_letter, pending, &held.message);
+            let sent = self.send_dead_letter(pending, &held.message, kind, failure.cause());
             match Box::pin(sent).await {
                 Ok(Ok(())) => recorder.count(|it| &it.dead_letters, 1),
                 Ok(Err(reason)) => {
@@ -268,7 +275,7 @@ impl SubscriptionConsumer {
     /// if the notification has to wait instead.
     async fn divert(&self, held: &Held, pending: Pending, error: &str, turn: Turn) -> bool {
         let recorder = &self.plan.recorder;
-        let sent = dead_letter::send(&*self.host, &self.may_dead_letter, pending, &held.message);
+        let sent = self.send_dead_letter(pending, &held.message, CauseKind::Rejected, error);
         let obstacle = match Box::pin(sent).await {
             Ok(Ok(())) => {
                 recorder.count(|it| &it.failed, 1);
@@ -342,19 +349,19 @@ impl Consumer for SubscriptionConsumer {
                 return batch.delete([&held.message]).await;
             }
             Attempt::Failed(error) => (
-                error,
+                (CauseKind::Error, error),
                 pending
                     .policy
                     .retries
                     .delay_after(held.message.receive_count),
             ),
-            Attempt::Rejected(error) => (error, None),
+            Attempt::Rejected(error) => ((CauseKind::Rejected, error), None),
         };
         batch.confirm();
         recorder.count(|it| &it.failed, 1);
         match delay {
             Some(delay) => drop(batch.hide([held], |_| delay).await),
-            None => self.give_up(&batch, held, pending, &error).await,
+            None => self.give_up(&batch, held, pending, error).await,
         }
     }
 }

@@ -49,7 +49,7 @@ pub struct CallMetrics {
 }
 
 /// The result of one call. A failure carries its description.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CallResult<'a> {
     Success,
     Error(&'a str),
@@ -85,6 +85,21 @@ impl Activity {
         report.function = description.function;
         report.idle_reason = description.idle_reason;
         job.clone()
+    }
+
+    /// Returns the report of a job, if it is registered.
+    pub fn job(&self, id: &str) -> Option<JobReport> {
+        self.jobs
+            .lock()
+            .get(id)
+            .map(|job| job.report.lock().clone())
+    }
+
+    /// Registers a job with the failures that its previous runner has saved.
+    pub fn resume(&self, saved: JobReport) {
+        let mut jobs = self.jobs.lock();
+        let job = jobs.entry(saved.id.clone()).or_default();
+        *job.report.lock() = saved;
     }
 
     /// Unregisters the jobs for whose IDs `is_kept` returns `false`.

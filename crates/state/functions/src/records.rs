@@ -2,7 +2,7 @@
 //! the on-disk format and must never change.
 
 use squorum_proto::push::Mapping;
-use squorum_records::{Change, Record, RecordKey, RecordKind};
+use squorum_records::{Change, Record, RecordError, RecordKey, RecordKind, Records, TypedRecords};
 use squorum_types::service::QueueInfo;
 use squorum_types::{AccountId, QueueArn, Timestamp};
 use twox_hash::XxHash3_64;
@@ -18,6 +18,20 @@ pub fn mapping(arn: &MappingArn) -> RecordKey {
 /// Returns the key prefix of all mappings.
 pub fn all_mappings() -> RecordKey {
     RecordKey::all_of(RecordKind::Mapping)
+}
+
+/// Returns all mappings in key order.
+pub fn each_mapping(records: &dyn Records) -> impl Iterator<Item = Result<Mapping, RecordError>> {
+    records.iterate(all_mappings(), |it: &Mapping| {
+        // A corrupt record has no known key, so it ends the list.
+        let end = || RecordKey::new(RecordKind::Mapping, &[&[u8::MAX]]);
+        arn_of(it).map_or_else(end, |arn| mapping(&arn))
+    })
+}
+
+/// Returns the key of a `JobState` record, or the key prefix of all of them if `id` is empty.
+pub fn job_state(id: &str) -> RecordKey {
+    RecordKey::new(RecordKind::JobState, &[id.as_bytes()])
 }
 
 /// Returns the key of the index record that reserves the mapping's combination of queue and

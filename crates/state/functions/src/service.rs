@@ -1,6 +1,7 @@
 use std::net::SocketAddr;
 
 use async_trait::async_trait;
+use squorum_proto::push::DropReport;
 use squorum_records::{RecordError, Records};
 use squorum_topics::Topics;
 use squorum_types::service::{Messages, QueueInfo, Queues, ServiceError};
@@ -39,6 +40,12 @@ pub enum EndpointError {
 #[async_trait]
 pub trait PushHost: PushService + Messages + Queues + Topics + Records {
     fn push_activity(&self) -> &Activity;
+
+    /// Returns this node's recent drops, sorted by subscription.
+    fn recent_drops(&self) -> Vec<DropReport>;
+
+    /// Continues the count of a subscription's previous runner, unless this node has a newer one.
+    fn continue_drops(&self, drops: DropReport);
 
     /// Waits until the assignment differs from `seen`, and returns the new one.
     async fn next_assignment(&self, seen: &Assignment) -> Assignment;

@@ -67,6 +67,7 @@ impl Repair {
             } => {
                 context.state.next_queue_id = queue.0;
                 let create = CreateQueue {
+                    controls: None,
                     key,
                     attributes: *attributes,
                     given: Default::default(),

@@ -268,6 +268,10 @@ pub(crate) fn record_revision() -> Vec<u8> {
     key(RECORD_REVISION, &[])
 }
 
+pub(crate) fn all_tags() -> Range<Vec<u8>> {
+    table(TAGS)
+}
+
 pub(crate) fn tags(queue: QueueId) -> Vec<u8> {
     key(TAGS, &[&queue.0.to_be_bytes()])
 }

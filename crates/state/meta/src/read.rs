@@ -244,6 +244,26 @@ pub fn tags<V: View>(view: &V, queue: QueueId) -> Result<Option<QueueTags>, Stor
     }
 }
 
+/// Calls `visit` with the queue, the key and the value of every tag.
+pub fn for_each_tag<V: View>(
+    view: &V,
+    mut visit: impl FnMut(QueueId, String, String),
+) -> Result<(), StoreError> {
+    let range = keys::all_tags();
+    let mut cursor = view.scan(&range.start..&range.end)?;
+    while let Some((key, _)) = cursor.next()? {
+        let Some(queue) = keys::parse_queue(key) else {
+            continue;
+        };
+        let row: squorum_proto::meta::TagsRow =
+            rows::decode(cursor.value_bytes().unwrap_or_default())?;
+        for tag in row.tags {
+            visit(queue, tag.key, tag.value);
+        }
+    }
+    Ok(())
+}
+
 /// Something that clients define, and that may consist of several rows.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Definition {

@@ -113,6 +113,8 @@ impl Bench {
             delay_ms: 0,
             retention_ms: 345_600_000,
             dead_letters: None,
+            controls: None,
+            layout: None,
         };
         let configure = proto::Configure {
             queue: 1,

@@ -13,6 +13,7 @@ use squorum_types::{PartitionId, ShardId, Timestamp};
 
 use crate::index::IndexKey;
 use crate::keys::{GenerationKeys, ShardKeys, Table, trailing_seq};
+use crate::partition::is_in_flight;
 use crate::rows;
 use crate::step::EntryTime;
 
@@ -24,7 +25,7 @@ pub struct UnfinishedMessage {
     pub seq: u64,
     pub receive_count: u64,
     pub first_received_at: Timestamp,
-    /// The time of the most recent receive, or `None` if the message is visible again.
+    /// The time of the most recent receive, or `None` if the message is no longer in flight.
     pub in_flight_since: Option<Timestamp>,
     /// The message group ID. Empty in a standard queue.
     pub group_id: String,
@@ -72,7 +73,7 @@ pub fn inspect<V: View>(
             seq,
             receive_count: delivery.receive_count,
             first_received_at: wall(delivery.first_received_at_ms),
-            in_flight_since: (delivery.deadline_ms > 0).then(|| wall(delivery.received_at_ms)),
+            in_flight_since: is_in_flight(&delivery).then(|| wall(delivery.received_at_ms)),
             group_id: delivery.group_id,
             blocked_messages: group
                 .filter(|group| group.head_seq == seq)
@@ -87,7 +88,7 @@ fn next_to_time_out<V: View>(
     keys: GenerationKeys,
     row: &PartitionRow,
 ) -> Result<Option<u64>, StoreError> {
-    if row.in_flight == 0 {
+    if row.in_flight + row.waiting == 0 {
         return Ok(None);
     }
     let start = (row.deadline_floor, 0_u64).append_to(keys.start(Table::Deadline));

@@ -20,6 +20,7 @@
 //!
 //! - `apply` applies log entries, and `commands` has one handler per command.
 //! - `partition` implements a single partition, and `partitions` caches partitions in memory.
+//! - `ledger` divides the limits of a queue among its partitions.
 //! - `index` provides on-disk ordered sets with an in-memory window.
 //! - `session` makes proposals exactly-once, and `sessions` tracks the session of each gateway.
 //! - `outbox` and `inbox` handle transfers to and from other shards.
@@ -40,6 +41,7 @@ mod inbox;
 mod index;
 mod inspect;
 mod keys;
+mod ledger;
 mod limits;
 mod outbox;
 mod partition;
@@ -66,7 +68,10 @@ pub use inspect::{UnfinishedMessage, inspect};
 pub use keys::{messages_range, shard_range};
 pub use limits::{Limits, RESPONSE_BYTES, SELECTED_MESSAGES_MAX};
 pub use outbox::{outbox_key, read_outbox, read_outbox_targets, targets_of};
-pub use partition::{PartitionStatus, read_scheduled_message_statuses, read_status, read_statuses};
+pub use partition::{
+    CreditNotice, PartitionStatus, read_credit_notices, read_status, read_statuses,
+    read_wall_clock_statuses,
+};
 pub use peek::{
     PeekBounds, PeekSelection, Peeked, PeekedGroup, PeekedGroups, PeekedRow, find_message, peek,
     peek_groups,

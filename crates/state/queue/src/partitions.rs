@@ -104,6 +104,8 @@ impl Partitions {
             let new = PartitionRow {
                 last_sent_at_ms: old.last_sent_at_ms,
                 move_progress: old.move_progress,
+                credit: old.credit,
+                ledger: old.ledger,
                 ..empty_row(old.generation + 1, old.next_seq)
             };
             rows::put(txn, self.shard.partition(id), &new);
@@ -155,7 +157,7 @@ impl Partitions {
     /// Returns a partition's current row, including unsaved changes.
     fn row<V: View>(&self, view: &V, id: PartitionId) -> Result<PartitionRow, StoreError> {
         match self.cached.get(&id) {
-            Some(cached) => Ok(cached.partition.row),
+            Some(cached) => Ok(cached.partition.row.clone()),
             None => rows::get(view, &self.shard.partition(id))?
                 .ok_or_else(|| corrupt("missing partition row")),
         }

@@ -35,6 +35,7 @@ pub(crate) fn deduplicate<T: Txn>(
         && first.expires_at_ms > now.0
     {
         return Ok(SentMessage {
+            is_refused: false,
             seq: first.seq,
             duplicate_of: first.id,
         });
@@ -64,6 +65,7 @@ pub(crate) fn deduplicate<T: Txn>(
     rows::insert(txn, keys.publication_expiry(seq), &expiry);
     rows::put(txn, keys.publications(), &range);
     Ok(SentMessage {
+        is_refused: false,
         seq,
         duplicate_of: Bytes::new(),
     })

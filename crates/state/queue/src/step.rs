@@ -1,6 +1,8 @@
+use squorum_proto::decode_controls;
 use squorum_proto::queue::{DeadLetters, QueueSettings, RestoreRow, ShardRow};
 use squorum_store::Key;
 use squorum_types::Timestamp;
+use squorum_types::controls::Controls;
 
 use crate::outbox::Outbox;
 use crate::{Discards, Limits, StoredMessage};
@@ -37,6 +39,15 @@ impl EntryTime {
                 .saturating_add_signed(self.wall_ahead_ms.saturating_neg()),
         )
     }
+
+    pub(crate) fn is_paused(self, controls: &Controls) -> bool {
+        controls.is_paused_at(self.to_wall_clock(self.at))
+    }
+}
+
+/// Returns the controls in settings that a `Configure` command has validated.
+pub(crate) fn controls_of(settings: &QueueSettings) -> Controls {
+    decode_controls(settings.controls.as_ref()).unwrap_or_default()
 }
 
 /// The context in which a command runs on a partition.
@@ -74,6 +85,10 @@ pub(crate) struct Step<'a, T> {
 }
 
 impl<T> Step<'_, T> {
+    pub(crate) fn controls(&self) -> Controls {
+        controls_of(self.settings)
+    }
+
     pub(crate) fn time(&self) -> EntryTime {
         EntryTime {
             at: self.now,

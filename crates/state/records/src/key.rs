@@ -36,12 +36,14 @@ pub enum RecordKind {
     PushSubscription = 20,
     EndpointSecret = 21,
     LastBackup = 22,
+    /// The `squorum-functions` crate builds the keys for this kind.
+    JobState = 23,
 }
 
 impl RecordKind {
     /// The record kinds that contain secrets. These records are encrypted on disk once the cluster
     /// has a master key.
-    pub const SECRET: [RecordKind; 7] = [
+    pub const SECRET: [RecordKind; 8] = [
         RecordKind::Access,
         RecordKind::Root,
         RecordKind::User,
@@ -49,16 +51,18 @@ impl RecordKind {
         RecordKind::SigningKey,
         RecordKind::KeyRing,
         RecordKind::EndpointSecret,
+        RecordKind::JobState,
     ];
 
-    /// The record kinds that are related to topics.
-    pub(crate) const TOPIC_KINDS: [RecordKind; 6] = [
+    /// The record kinds that are related to topics and their deliveries.
+    pub(crate) const TOPIC_KINDS: [RecordKind; 7] = [
         RecordKind::Topic,
         RecordKind::Subscription,
         RecordKind::OwnedSubscription,
         RecordKind::SigningKey,
         RecordKind::PushSubscription,
         RecordKind::EndpointSecret,
+        RecordKind::JobState,
     ];
 }
 

@@ -78,6 +78,9 @@ pub trait Records: Send + Sync + 'static {
     fn entropy(&self) -> &dyn Entropy;
 }
 
+/// Number of records that [`TypedRecords::iterate`] reads at a time.
+const PAGE_LENGTH: usize = 100;
+
 /// Reads and updates records as protobuf messages. These methods are generic, so they cannot be part
 /// of [`Records`], which is used as a trait object.
 pub trait TypedRecords: Records {
@@ -94,6 +97,30 @@ pub trait TypedRecords: Records {
     ) -> Result<Vec<Record<T>>, RecordError> {
         let rows = self.scan(prefix, after, count_max)?;
         rows.into_iter().map(decode).collect()
+    }
+
+    /// Returns all records whose keys start with `prefix`, reading one page at a time. `key_of` returns
+    /// the key of a record.
+    fn iterate<T: Message + Default>(
+        &self,
+        prefix: RecordKey,
+        key_of: impl Fn(&T) -> RecordKey,
+    ) -> impl Iterator<Item = Result<T, RecordError>> {
+        let (mut page, mut after, mut is_last) = (Vec::new().into_iter(), None, false);
+        std::iter::from_fn(move || {
+            if page.len() == 0 && !is_last {
+                let read = self.list::<T>(&prefix, after.as_ref(), PAGE_LENGTH);
+                is_last = read.as_ref().map_or(0, Vec::len) < PAGE_LENGTH;
+                match read {
+                    Ok(read) => {
+                        after = read.last().map(|last| key_of(&last.value));
+                        page = read.into_iter();
+                    }
+                    Err(error) => return Some(Err(error)),
+                }
+            }
+            page.next().map(|record| Ok(record.value))
+        })
     }
 
     /// Performs a read-modify-write update, retrying on conflict.

@@ -2,7 +2,7 @@
 //! of the on-disk format and must never change.
 
 use squorum_proto::push::EndpointSecret;
-use squorum_proto::topic::{Protocol, Subscription};
+use squorum_proto::topic::{Protocol, Subscription, Topic};
 use squorum_records::TypedRecords;
 use squorum_records::{Change, RecordError, RecordKey, RecordKind, Records};
 use squorum_types::{Region, Timestamp};
@@ -79,6 +79,16 @@ pub fn subscriptions_of(
 ) -> Result<Vec<Subscription>, RecordError> {
     let found = records.list(&subscription(&format!("{topic}:")), None, SUBSCRIPTIONS_MAX)?;
     Ok(found.into_iter().map(|record| record.value).collect())
+}
+
+pub fn all_topics(records: &dyn Records) -> impl Iterator<Item = Result<Topic, RecordError>> {
+    records.iterate(topic(""), |it: &Topic| topic(&it.arn))
+}
+
+pub fn all_subscriptions(
+    records: &dyn Records,
+) -> impl Iterator<Item = Result<Subscription, RecordError>> {
+    records.iterate(subscription(""), |it: &Subscription| subscription(&it.arn))
 }
 
 /// Adds a subscription and its index entry to `change`. The caller should update the topic in the

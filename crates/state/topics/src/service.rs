@@ -3,6 +3,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use bytes::Bytes;
 use squorum_proto::topic::Notification;
+use squorum_types::cause::Cause;
 use squorum_types::service::{Authorized, QueueInfo, SentMessage, ServiceError};
 use squorum_types::{Caller, DeduplicationHash, MessageId, QueueArn, ShardId};
 
@@ -80,4 +81,6 @@ pub struct Recipient {
     pub queue: Authorized<Arc<QueueInfo>>,
     pub subscription: SubscriptionId,
     pub is_raw: bool,
+    /// The reason that the subscriber did not get the message, if `queue` is its dead-letter queue.
+    pub cause: Option<Cause>,
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use serde::Deserialize;
-use squorum_push::{Function, Invocation, Outcome, item_failures};
+use squorum_push::{Failure, Function, Invocation, Outcome, item_failures};
 use tokio::time::sleep;
 
 use crate::Arguments;
@@ -101,7 +101,9 @@ impl Handler {
                 item_failures::read(response, ids).map_err(|error| error.to_string())
             }
             Outcome::Returned(_) => Ok(Vec::new()),
-            Outcome::Failed(reason) | Outcome::Unavailable { reason, .. } => Err(reason.clone()),
+            Outcome::Failed(Failure { reason, .. }) | Outcome::Unavailable { reason, .. } => {
+                Err(reason.clone())
+            }
         };
         let messages = list(records, has_failed.as_deref().unwrap_or_default());
         let duration = format!("{}ms", finished.duration.as_millis());
@@ -133,11 +135,9 @@ impl Function for Handler {
         let Event { mut records } = serde_json::from_slice(&event).unwrap_or_default();
         if let (Some(arn), [record]) = (&self.subscription_arn, &mut *records) {
             let Some((id, converted)) = sns_event(&record.body, arn) else {
-                tracing::warn!(
-                    id = record.message_id,
-                    "the message is not an SNS notification"
-                );
-                return Outcome::Failed(String::new());
+                let reason = "the message is not an SNS notification";
+                tracing::warn!(id = record.message_id, "{reason}");
+                return Outcome::Failed(reason.to_owned().into());
             };
             (record.message_id, event) = (id, converted);
         }

@@ -70,6 +70,10 @@ pub enum ServiceError {
     /// The node is overloaded. The request had no effect and can be retried later.
     #[error("node is overloaded")]
     Throttled,
+    /// The queue holds as many messages as its `max-messages` control allows. The request had no
+    /// effect.
+    #[error("queue {queue} is full, because its max-messages control allows {limit} messages")]
+    QueueFull { queue: QueueName, limit: u32 },
     /// A send was rejected because a member is low on disk space. The request had no effect. Space
     /// is freed as consumers receive and delete messages.
     #[error("{reason}")]
@@ -132,6 +136,9 @@ pub enum MessageError {
     /// The node is overloaded. The operation had no effect and can be retried later.
     #[error("node is overloaded")]
     Throttled,
+    /// The queue holds as many messages as its `max-messages` control allows.
+    #[error("queue {queue} is full, because its max-messages control allows {limit} messages")]
+    QueueFull { queue: QueueName, limit: u32 },
     /// The operation on this message may or may not have taken effect.
     #[error("service is unavailable")]
     Unavailable,

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 
+use crate::cause::Cause;
 use crate::{MessageId, Timestamp};
 
 /// The state of a stored message.
@@ -11,7 +12,7 @@ pub enum MessageState {
     Visible,
     /// The message has been received, and its visibility timeout has not expired.
     InFlight,
-    /// The message is hidden until its own delay or the queue's delay has elapsed.
+    /// The message is hidden until its own delay, the queue's delay or a retry delay has elapsed.
     Delayed,
 }
 
@@ -80,6 +81,9 @@ pub struct PeekedMessage {
     pub deduplication_id: String,
     pub trace_header: String,
     pub dead_letter_source: String,
+    /// The ID of the subscription for which the message was published, if it came from a topic.
+    pub subscription: Option<[u8; 16]>,
+    pub cause: Option<Cause>,
 }
 
 /// A stored message that cannot be decrypted.

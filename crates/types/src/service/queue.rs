@@ -1,3 +1,4 @@
+use crate::controls::Controls;
 use crate::{
     AccountId, Partition, PartitionId, QueueArn, QueueAttributes, QueueId, QueueName, Region,
     ShardId, Timestamp,
@@ -12,9 +13,12 @@ pub struct QueueInfo {
     pub account: AccountId,
     pub region: Region,
     pub name: QueueName,
-    /// A counter that increases whenever the attributes change.
+    /// A counter that increases whenever the attributes or the controls change.
     pub version: u64,
     pub attributes: QueueAttributes,
+    pub controls: Controls,
+    /// The version at which the limits last started an epoch, or 0 if the queue has no limits.
+    pub limits_epoch: u64,
     /// Whether deduplication is scoped to the message group. This is fixed when the queue is
     /// created.
     pub deduplicates_by_group: bool,
@@ -55,7 +59,16 @@ impl QueueInfo {
     /// Returns the number of partitions that gateways spread new messages over. These are the first
     /// partitions of the queue.
     pub fn active_partitions(&self) -> u16 {
-        self.extra_active_partitions.saturating_add(1)
+        match self.is_confined() {
+            true => 1,
+            false => self.extra_active_partitions.saturating_add(1),
+        }
+    }
+
+    /// Returns `true` if all new messages go to the first partition, which holds the ledger of the
+    /// queue's limits.
+    pub fn is_confined(&self) -> bool {
+        self.limits_epoch > 0 && !self.attributes.is_fifo()
     }
 
     pub fn arn(&self) -> QueueArn {

@@ -101,4 +101,6 @@ pub struct ChangeVisibilityEntry {
     /// The receipt handle exactly as the client supplied it.
     pub handle: String,
     pub visibility_timeout_seconds: u32,
+    /// The error with which the consumer failed to process the message, if it reported one.
+    pub error: Option<String>,
 }

@@ -3,6 +3,7 @@
 //! The suggested commands contain only names and IDs, which never need quoting in a shell. Other
 //! text from clients, such as a message group ID, appears only in the explanations.
 
+mod controls;
 mod deliveries;
 mod queues;
 mod text;
@@ -15,12 +16,13 @@ use squorum_management::QueuesOverview;
 use squorum_types::{QueueId, Timestamp};
 
 pub(crate) use self::deliveries::{of_drops, of_job, of_subscribed_queue};
-pub(crate) use self::queues::{explain, kind_of, reported};
+pub(crate) use self::queues::{explain, kind_of, rank_of, reported};
 use crate::subscription_watch::SubscriptionWatch;
 
 fn new(problem: Problem, since: Timestamp, cause: String, next_step: &str) -> Diagnosis {
     Diagnosis {
         problem,
+        kind: problem.name(),
         title: problem.text().to_owned(),
         severity: problem.severity(),
         cause,
@@ -48,7 +50,7 @@ pub(crate) fn all(
         .filter(|it| visible.is_none_or(|ids| ids.contains(&it.queue.id)))
         .flat_map(|queue| reported(queue).map(move |it| (queue, it)));
     let mut of_queues = Vec::from_iter(of_queues);
-    of_queues.sort_by_key(|(_, it)| rank(kind_of(&it.problem), it.since.0));
+    of_queues.sort_by_key(|(_, it)| rank(rank_of(&it.problem), it.since.0));
 
     // A mapping whose queue exists has already been reported as a problem of that queue.
     let jobs = overview
@@ -81,17 +83,22 @@ pub(crate) fn all(
             .map(|(arn, it)| (arn.clone(), of_drops(it, None))),
     );
     let problem_count = problems.len() + of_queues.len();
-    let of_queues = of_queues.into_iter().take(limit);
-    problems.extend(of_queues.map(|(queue, it)| {
-        (
-            queue.queue.arn().to_string(),
-            explain(queue, it, overview.at),
-        )
-    }));
-    problems.sort_by_key(|(_, it)| (it.dropped.is_none(), rank(it.problem, it.since_ms)));
+    let of_jobs = problems.into_iter().map(|(resource, diagnosis)| {
+        let target = overview.subscribers.dead_letter_queues.get(&resource);
+        ((diagnosis.problem, 0), resource, target, diagnosis)
+    });
+    let of_queues = of_queues.into_iter().take(limit).map(|(queue, it)| {
+        let policy = queue.queue.attributes.redrive_policy.as_ref();
+        let (resource, target) = (queue.queue.arn().to_string(), policy.map(|it| &it.target));
+        let diagnosis = explain(queue, it, overview.at);
+        (rank_of(&it.problem), resource, target, diagnosis)
+    });
+    let mut problems = Vec::from_iter(of_jobs.chain(of_queues));
+    problems.sort_by_key(|(order, .., it)| (it.dropped.is_none(), rank(*order, it.since_ms)));
     let problems = problems.into_iter().take(limit);
-    let problems = problems.map(|(resource, diagnosis)| ResourceProblem {
+    let problems = problems.map(|(_, resource, target, diagnosis)| ResourceProblem {
         resource,
+        dead_letter_queue: target.map(ToString::to_string),
         diagnosis,
     });
     ProblemList {

@@ -11,8 +11,9 @@ use super::text::{argument, count, duration};
 use super::{new, of_job};
 
 const REDRIVE_ADVICE: &str =
-    "Inspect the dead letters and fix the consumer. Then redrive them to their source queue.";
+    "Find out why they failed with `squorum queue causes`, and fix that. Then redrive them.";
 
+/// Returns the closest kind that released clients know.
 pub(crate) fn kind_of(problem: &Problem) -> Kind {
     match problem {
         Problem::DeadLetterQueueMissing => Kind::DeadLetterQueueMissing,
@@ -21,11 +22,30 @@ pub(crate) fn kind_of(problem: &Problem) -> Kind {
         Problem::BlockedGroup(_) => Kind::BlockedGroup,
         Problem::PoisonMessage(_) => Kind::PoisonMessage,
         Problem::HungConsumer(_) => Kind::HungConsumer,
-        Problem::Expiring { .. } => Kind::ExpiringMessages,
+        Problem::Expiring { .. }
+        | Problem::PauseOutlastsRetention
+        | Problem::RetriesOutlastRetention(_) => Kind::ExpiringMessages,
         Problem::NoConsumer => Kind::NoConsumer,
-        Problem::Backlog => Kind::Backlog,
+        Problem::Backlog
+        | Problem::Paused
+        | Problem::MappingPaused(_)
+        | Problem::Full
+        | Problem::Limited
+        | Problem::InactiveControls => Kind::Backlog,
         Problem::DeadLetters { .. } => Kind::DeadLetters,
         Problem::HoldsDeadLetters => Kind::HoldsDeadLetters,
+    }
+}
+
+/// Returns a key that sorts the most serious problems first.
+pub(crate) fn rank_of(problem: &Problem) -> (Kind, u8) {
+    match problem {
+        Problem::PauseOutlastsRetention => (Kind::ExpiringMessages, 1),
+        Problem::Paused | Problem::MappingPaused(_) => (Kind::ExpiringMessages, 2),
+        Problem::Full => (Kind::ExpiringMessages, 3),
+        Problem::RetriesOutlastRetention(_) => (Kind::HoldsDeadLetters, 1),
+        Problem::InactiveControls => (Kind::HoldsDeadLetters, 2),
+        problem => (kind_of(problem), 0),
     }
 }
 
@@ -71,15 +91,22 @@ pub(crate) fn explain(
             subject.expiring(expired.as_deref(), *time_left)
         }
         Problem::NoConsumer | Problem::Backlog => subject.waiting(),
+        Problem::Paused => subject.paused(),
+        Problem::MappingPaused(function) => subject.mapping_paused(function),
+        Problem::PauseOutlastsRetention => subject.pause_outlasts_retention(),
+        Problem::Full => subject.full(),
+        Problem::Limited => subject.limited(),
+        Problem::RetriesOutlastRetention(total) => subject.retries_outlast_retention(*total),
+        Problem::InactiveControls => subject.inactive_controls(),
         Problem::DeadLetters { held } => subject.dead_letters(*held),
         Problem::HoldsDeadLetters => subject.holds_dead_letters(),
     }
 }
 
-struct Subject<'a> {
-    queue: &'a QueueOverview,
+pub(super) struct Subject<'a> {
+    pub(super) queue: &'a QueueOverview,
     /// The queue as a command's argument.
-    name: String,
+    pub(super) name: String,
     /// The dead-letter queue, or an empty string if there is no redrive policy.
     target: String,
     target_name: &'a str,
@@ -163,7 +190,6 @@ impl Subject<'_> {
     }
 
     fn expiring(&self, expired: Option<&Expiry>, time_left: Option<Duration>) -> Diagnosis {
-        let retention = self.queue.queue.attributes.message_retention_seconds;
         let sentences = [
             expired.map(|it| {
                 let ago = duration(Duration::from_millis(self.now.ms_since(it.last_at)));
@@ -175,24 +201,35 @@ impl Subject<'_> {
             time_left.map(|left| format!("The oldest message expires in {}.", duration(left))),
             Some(format!(
                 "The retention period is {}.",
-                duration(Duration::from_secs(retention.into()))
+                duration(self.retention())
             )),
         ];
         let cause = Vec::from_iter(sentences.into_iter().flatten()).join(" ");
-        let next_step = match self.queue.is_dead_letter_queue {
-            true => "Redrive the messages, or increase MessageRetentionPeriod.",
-            false => "Start or add consumers, or increase MessageRetentionPeriod.",
+        let has = |problem| self.queue.problems.iter().any(|it| it.problem == problem);
+        let next_step = if self.queue.is_dead_letter_queue {
+            "Redrive the messages, or increase MessageRetentionPeriod."
+        } else if has(Problem::Paused) {
+            "Resume the queue, or increase MessageRetentionPeriod."
+        } else if has(Problem::Limited) {
+            "Raise the queue's limits, or increase MessageRetentionPeriod."
+        } else {
+            "Start or add consumers, or increase MessageRetentionPeriod."
         };
         self.diagnosis(cause, next_step, None)
     }
 
-    fn waiting(&self) -> Diagnosis {
-        let (messages, traffic) = (&self.queue.messages, &self.queue.traffic);
-        let waiting = format!(
+    /// Returns a sentence about the visible messages.
+    pub(super) fn backlog(&self) -> String {
+        let messages = &self.queue.messages;
+        format!(
             "The queue has {} waiting, the oldest for {}.",
             count(messages.visible, "message"),
             duration(messages.oldest_age.unwrap_or_default()),
-        );
+        )
+    }
+
+    fn waiting(&self) -> Diagnosis {
+        let (waiting, traffic) = (self.backlog(), &self.queue.traffic);
         if self.found.problem == Problem::NoConsumer {
             let cause = format!("{waiting} No client has polled the queue in the last minute.");
             return self.diagnosis(cause, "Check that the consumers are running.", None);
@@ -229,8 +266,7 @@ impl Subject<'_> {
 
     fn holds_dead_letters(&self) -> Diagnosis {
         let messages = count(self.queue.messages.visible, "message");
-        let cause =
-            format!("This dead-letter queue holds {messages} that consumers could not process.");
+        let cause = format!("This dead-letter queue holds {messages} that could not be processed.");
         self.diagnosis(
             cause,
             REDRIVE_ADVICE,
@@ -249,7 +285,12 @@ impl Subject<'_> {
         }
     }
 
-    fn diagnosis(&self, cause: String, next_step: &str, arguments: Option<String>) -> Diagnosis {
+    pub(super) fn diagnosis(
+        &self,
+        cause: String,
+        next_step: &str,
+        arguments: Option<String>,
+    ) -> Diagnosis {
         Diagnosis {
             command: arguments.map(|arguments| format!("squorum {arguments}")),
             ..new(

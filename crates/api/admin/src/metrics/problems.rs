@@ -18,9 +18,11 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, problems: &[ResourceProble
         BTreeMap::<Labels, u64>::new(),
         BTreeMap::<Labels, u64>::new(),
     );
+    let mut paused = BTreeMap::<Labels, u64>::new();
     for ResourceProblem {
         resource,
         diagnosis,
+        ..
     } in problems
     {
         let since = diagnosis.since_ms / 1_000;
@@ -29,9 +31,12 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, problems: &[ResourceProble
                 ("account", queue.account.to_string()),
                 ("region", queue.region.to_string()),
                 ("queue", queue.name.to_string()),
-                ("problem", diagnosis.problem.name()),
+                ("problem", diagnosis.kind.clone()),
                 ("group", diagnosis.group_id.clone().unwrap_or_default()),
             ];
+            if diagnosis.kind == "paused" {
+                paused.insert(labels[..3].to_vec(), 1);
+            }
             queues.insert(labels, since);
         } else if let Some(arn) = SubscriptionArn::parse(resource) {
             let labels = vec![
@@ -47,6 +52,11 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, problems: &[ResourceProble
         "squorum_queue_problem_start_time_seconds",
         "Time at which a problem of the queue began, in seconds since the Unix epoch",
         queues,
+    )?;
+    encoder.gauges(
+        "squorum_queue_paused",
+        "1 if the queue is paused, or if its messages are waiting for a paused mapping",
+        paused,
     )?;
     encoder.gauges(
         "squorum_subscription_problem_start_time_seconds",

@@ -151,6 +151,7 @@ fn sample_problems() -> Vec<ResourceProblem> {
     let problem = |resource: &str| ResourceProblem {
         resource: resource.to_owned(),
         diagnosis: diagnosis.clone(),
+        dead_letter_queue: None,
     };
     resources.map(problem).into()
 }

@@ -18,6 +18,7 @@ use squorum_management::monitor::Freshness;
 use squorum_policy::Policy;
 use squorum_records::{ChangeError, RecordError};
 use squorum_topics::TopicArn;
+use squorum_topics::records::all_topics;
 use squorum_types::AccountId;
 use squorum_types::service::ServiceError;
 
@@ -25,7 +26,6 @@ use super::request::JsonBody;
 use super::response::{json, rejection};
 use super::{functions, topic_access};
 use crate::state::AdminState;
-use crate::subscription_watch::all_topics;
 
 pub(crate) async fn change(
     State(state): State<AdminState>,

@@ -12,7 +12,7 @@ use squorum_admin_api::functions::{
     TriggerKind,
 };
 use squorum_functions::{FunctionArn, FunctionSettings, PushService};
-use squorum_proto::push::{Mapping, PushSubscription};
+use squorum_proto::push::PushSubscription;
 use squorum_records::Records;
 use squorum_records::TypedRecords;
 use squorum_topics::{SubscriptionArn, records};
@@ -21,6 +21,7 @@ use squorum_types::QueueArn;
 use super::deliveries::Deliveries;
 use super::response::{json, rejection};
 use super::topics::{Unavailable, synchronized_node};
+use crate::outcomes::to_outcomes;
 use crate::state::AdminState;
 
 const PAGE_LENGTH: usize = 100;
@@ -62,12 +63,14 @@ async fn functions(state: &AdminState) -> Result<Vec<FunctionDetails>, Unavailab
             .or_default()
             .push(TriggerDetails { trigger, delivery });
     }
+    let outcomes = running.node.monitor.outcomes_last_minute().await;
     let rank = |it: &TriggerDetails| (it.delivery.state, Reverse(it.delivery.oldest_age_seconds));
     let mut functions = Vec::from_iter(by_name.into_iter().map(|(name, mut triggers)| {
         triggers.sort_by(|one, other| one.trigger.source.cmp(&other.trigger.source));
         triggers.sort_by_key(rank);
         FunctionDetails {
             settings: settings.functions.get(&name).map(definition),
+            last_minute: to_outcomes(outcomes.get(&name)),
             name,
             triggers,
         }
@@ -93,25 +96,19 @@ pub(super) async fn triggers(store: &dyn Records) -> Result<Vec<Trigger>, Unavai
 }
 
 pub(super) async fn mappings(store: &dyn Records) -> Result<Vec<Trigger>, Unavailable> {
-    use squorum_functions::records::{all_mappings, arn_of, mapping};
-    let (mut triggers, mut after) = (Vec::new(), None);
-    loop {
-        let page = store.list::<Mapping>(&all_mappings(), after.as_ref(), PAGE_LENGTH)?;
-        let Some(last) = page.last() else {
-            return Ok(triggers);
-        };
-        after = Some(mapping(
-            &arn_of(&last.value).ok_or("a stored mapping is invalid")?,
-        ));
-        triggers.extend(page.into_iter().map(|record| Trigger {
+    let mut triggers = Vec::new();
+    for mapping in squorum_functions::records::each_mapping(store) {
+        let mapping = mapping?;
+        triggers.push(Trigger {
             kind: TriggerKind::Mapping,
-            id: record.value.uuid,
-            source: record.value.queue_arn,
-            function: record.value.function_arn,
-            is_enabled: record.value.is_enabled,
-        }));
-        tokio::task::yield_now().await;
+            id: mapping.uuid,
+            source: mapping.queue_arn,
+            function: mapping.function_arn,
+            is_enabled: mapping.is_enabled,
+        });
+        tokio::task::consume_budget().await;
     }
+    Ok(triggers)
 }
 
 async fn subscriptions(store: &dyn Records) -> Result<Vec<Trigger>, Unavailable> {

@@ -1,15 +1,20 @@
-//! Handlers for the routes that return the last hour of one queue or of all queues.
+//! Handlers for the routes that return the last hour of queues, topics and functions.
 
 use axum::Extension;
 use axum::extract::{Query, State};
+use axum::http::StatusCode;
 use axum::response::Response;
 use squorum_admin_api::history::History;
 use squorum_management::monitor::{Sample, Series};
+use squorum_records::Records;
+use squorum_topics::{TopicArn, records};
 use squorum_types::service::Authorized;
 
 use super::Target;
 use super::queues::{QueueParameters, existing, starting};
-use super::response::json;
+use super::response::{json, rejection};
+use super::topics::{INVALID_TOPIC, ShowParameters};
+use crate::outcomes;
 use crate::state::AdminState;
 
 const TREND_POINTS_MAX: usize = 60;
@@ -33,6 +38,42 @@ pub(crate) async fn of_queue(
         }
         Err(response) => *response,
     }
+}
+
+pub(crate) async fn of_topic(
+    State(state): State<AdminState>,
+    Extension(target): Extension<Authorized<Target>>,
+    Query(parameters): Query<ShowParameters>,
+) -> Response {
+    let Some(arn) = parameters.topic(&target).map(|arn| arn.to_string()) else {
+        return rejection(StatusCode::BAD_REQUEST, INVALID_TOPIC);
+    };
+    let found = state
+        .running()
+        .map(|it| it.node.gateway().read(&records::topic(&arn)));
+    match found {
+        Some(Ok(None)) => rejection(StatusCode::NOT_FOUND, "the topic does not exist"),
+        _ => of_subject(&state, &arn).await,
+    }
+}
+
+pub(crate) async fn of_function(
+    State(state): State<AdminState>,
+    Extension(target): Extension<Authorized<Target>>,
+) -> Response {
+    // The monitor would take these for all subjects and for a topic.
+    match target.name.is_empty() || TopicArn::parse(&target.name).is_some() {
+        true => rejection(StatusCode::BAD_REQUEST, "invalid function name"),
+        false => of_subject(&state, &target.name).await,
+    }
+}
+
+async fn of_subject(state: &AdminState, subject: &str) -> Response {
+    let Some(running) = state.running() else {
+        return starting(state);
+    };
+    let series = running.node.monitor.outcome_history(subject).await;
+    json(&outcomes::to_history(&series))
 }
 
 fn to_history(series: &Series) -> History {

@@ -5,9 +5,10 @@ use squorum_admin_api::access::{AccessReport, AccessStep, RootKeys};
 use squorum_admin_api::backup::{
     BackupBegun, BackupEnded, BackupStep, CHUNK_CONTENT_TYPE, ChunkList,
 };
+use squorum_admin_api::causes::CausesPage;
 use squorum_admin_api::functions::FunctionList;
 use squorum_admin_api::groups::GroupsPage;
-use squorum_admin_api::history::History;
+use squorum_admin_api::history::{History, OutcomeHistory};
 use squorum_admin_api::keys::{ClusterKeysRotated, KeyReport, KeyRotated, KeyRotation};
 use squorum_admin_api::message_actions::{MessageResults, MessageSelection};
 use squorum_admin_api::messages::MessagesPage;
@@ -172,6 +173,8 @@ fn queues() -> Vec<Route> {
             .parameters(&[
                 Text.named("search", "Lists only the queues whose name contains this text, \
                     ignoring case."),
+                Text.named("tag", "Lists only the queues that have this tag, which is given as \
+                    `KEY` or as `KEY=VALUE`."),
                 Boolean.named("problems", "Set to `true` to list only the queues that have a \
                     problem."),
                 Boolean.named("trends", "Set to `true` to include `trend`. In this case, `limit` \
@@ -244,11 +247,28 @@ fn peeking() -> Vec<Route> {
                 Text.named("token", "To fetch the next page, set this to the `next_token` value \
                     from the previous response."),
                 Text.named("body", "Returns only messages whose body contains this text."),
+                Text.named("cause", "Returns only the dead letters in the group with this `id`, as \
+                    listed by the `causes` route."),
                 Family.named("attribute.NAME", "Returns only messages in which the attribute \
                     `NAME` has exactly this value. Both message attributes and system attributes \
                     can be matched. Specify binary values in base64. Can be repeated."),
             ])
             .response::<MessagesPage>(),
+        Route::get("/queues/{account}/{name}/causes", Messages(PEEK_MESSAGES), messages::causes)
+            .hosts(Hosts::AnyUnlessLoopback)
+            .summary("Groups the visible messages of a dead-letter queue by cause.")
+            .details("Messages form a group if they have the same source, the same kind of cause and \
+                the same first line of error text, apart from the words that contain a digit. A page \
+                ends at the time limit or after 200 groups, so keep requesting pages until \
+                `next_token` is null. The request is authorized and audited like a peek.")
+            .parameters(QUEUE)
+            .parameters(&[
+                Integer.named("time_limit_ms", "The time after which the page ends, from 50 to \
+                    2,000. Defaults to 2,000."),
+                Text.named("token", "To fetch the next page, set this to the `next_token` value \
+                    from the previous response."),
+            ])
+            .response::<CausesPage>(),
         Route::get("/queues/{account}/{name}/groups", Messages(PEEK_MESSAGES), messages::groups)
             .summary("Lists the message groups of a FIFO queue.")
             .details("Groups are returned one partition at a time, and are sorted by ID within a \
@@ -338,12 +358,22 @@ fn topics() -> Vec<Route> {
             .summary("Returns a topic's subscriptions and their delivery problems.")
             .parameters(TOPIC)
             .response::<TopicDetails>(),
+        Route::get("/topics/{account}/{name}/history", Cluster(GET_STATUS), history::of_topic)
+            .summary("Returns the last hour of a topic.")
+            .details("Each node keeps the counts of its own work in memory, for up to 500 topics. \
+                The counts of a node are missing while it does not respond, and after it restarts.")
+            .parameters(TOPIC)
+            .response::<OutcomeHistory>(),
+        Route::get("/functions/{name}/history", Cluster(GET_STATUS), history::of_function)
+            .summary("Returns the last hour of a function.")
+            .details("The counts are kept like those of a topic.")
+            .response::<OutcomeHistory>(),
         Route::get("/functions", Cluster(GET_STATUS), functions::list)
             .hosts(Hosts::Any)
             .summary("Lists functions with the mappings and subscriptions that invoke them.")
             .details("The response covers the whole cluster, but the settings are those of the \
-                responding node. Counts and errors are kept in the runner's memory, so they are \
-                reset when another node takes over. `squorum function list` uses this route.")
+                responding node. The counts of a trigger start at zero when another node takes \
+                over, but a series of failures continues. `squorum function list` uses this route.")
             .response::<FunctionList>(),
         Route::post("/topics/{account}/{name}/match", Cluster(GET_STATUS), topic_match::test)
             .read_only()

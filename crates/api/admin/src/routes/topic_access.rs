@@ -10,7 +10,6 @@ use squorum_types::QueueArn;
 use squorum_types::service::ServiceError;
 
 use crate::running::Running;
-use crate::subscription_watch::all_topics;
 
 /// Maximum length of each list in a report.
 const FINDINGS_MAX: usize = 10_000;
@@ -28,7 +27,7 @@ pub(super) async fn examine(
     let gateway = &**running.node.gateway();
     gateway.catch_up().await?;
     let mut findings = TopicFindings::default();
-    for topic in all_topics(gateway) {
+    for topic in records::all_topics(gateway) {
         let topic = topic?;
         let arn = TopicArn::parse(&topic.arn).ok_or("a stored topic has an invalid ARN")?;
         let policy = topic

@@ -26,6 +26,7 @@ use super::Target;
 use super::deliveries::Deliveries;
 use super::response::{json, rejection};
 use crate::diagnosis;
+use crate::outcomes::to_outcomes;
 use crate::running::Running;
 use crate::state::AdminState;
 use crate::subscription_watch::check_queue;
@@ -47,6 +48,16 @@ pub(crate) struct ShowParameters {
     region: Option<String>,
 }
 
+pub(super) const INVALID_TOPIC: &str = "invalid topic name, account ID or region";
+
+impl ShowParameters {
+    /// Returns the topic that the request names, or `None` if a part of its name is invalid.
+    pub(super) fn topic(&self, target: &Target) -> Option<TopicArn> {
+        let region = Region::parse(self.region.as_deref().unwrap_or(Region::DEFAULT))?;
+        TopicArn::new(region, AccountId::parse(&target.account)?, &target.name)
+    }
+}
+
 pub(crate) async fn list(
     State(state): State<AdminState>,
     Query(parameters): Query<ListParameters>,
@@ -62,15 +73,8 @@ pub(crate) async fn show(
     Extension(target): Extension<Authorized<Target>>,
     Query(parameters): Query<ShowParameters>,
 ) -> Response {
-    let region = Region::parse(parameters.region.as_deref().unwrap_or(Region::DEFAULT));
-    let place = region.zip(AccountId::parse(&target.account));
-    let Some(arn) =
-        place.and_then(|(region, account)| TopicArn::new(region, account, &target.name))
-    else {
-        return rejection(
-            StatusCode::BAD_REQUEST,
-            "invalid topic name, account ID or region",
-        );
+    let Some(arn) = parameters.topic(&target) else {
+        return rejection(StatusCode::BAD_REQUEST, INVALID_TOPIC);
     };
     match topic(&state, &arn).await {
         Ok(Some(topic)) => json(&topic),
@@ -94,6 +98,7 @@ async fn page(state: &AdminState, after: Option<&str>) -> Result<TopicList, Unav
         .list::<Topic>(&all, after.as_ref(), PAGE_LENGTH)?;
     let deliveries = deliveries(&running, "arn:").await?;
     let drops = running.node.monitor.drops().await;
+    let outcomes = running.node.monitor.outcomes_last_minute().await;
     let mut topics = Vec::new();
     for arn in found.iter().filter_map(|it| TopicArn::parse(&it.value.arn)) {
         let subscriptions = subscriptions(&running, &arn, &deliveries).await?;
@@ -103,6 +108,7 @@ async fn page(state: &AdminState, after: Option<&str>) -> Result<TopicList, Unav
             .filter(|it| it.subscription.starts_with(&prefix));
         topics.push(TopicSummary {
             dropped: drops.map(|it| it.count).reduce(u64::saturating_add),
+            last_minute: to_outcomes(outcomes.get(&arn.to_string())),
             arn: arn.to_string(),
             subscriptions: subscriptions.len(),
             failing_subscriptions: subscriptions.iter().filter_map(|it| it.problem).count(),
@@ -139,7 +145,12 @@ async fn topic(state: &AdminState, topic: &TopicArn) -> Result<Option<TopicDetai
             it.diagnosis = Some(diagnosis::of_drops(&drops, it.diagnosis.take()));
         }
     }
-    Ok(found.map(|_| TopicDetails { arn, subscriptions }))
+    let last_minute = to_outcomes(running.node.monitor.outcomes_last_minute().await.get(&arn));
+    Ok(found.map(|_| TopicDetails {
+        arn,
+        subscriptions,
+        last_minute,
+    }))
 }
 
 /// Collects the progress of the subscriptions whose ARNs start with `prefix`. The other members are

@@ -4,12 +4,13 @@
 use std::sync::Arc;
 
 use squorum_pipeline::AccessError;
-use squorum_pipeline::{AccessRequest, Pipeline, Resource};
+use squorum_pipeline::{AccessRequest, Call, Pipeline, Requirement, Resource};
 use squorum_policy::{Identity, Principal};
 use squorum_proto::topic::{Notification, Protocol, SubscriptionIds};
 use squorum_topics::{
     Recipient, SERVICE_PRINCIPAL, SubscriptionArn, SubscriptionId, TopicArn, notification,
 };
+use squorum_types::cause::{Cause, CauseKind};
 use squorum_types::service::Authorized;
 use squorum_types::service::{KeyDenial, QueueInfo, ServiceError};
 use squorum_types::{Feature, QueueArn};
@@ -19,6 +20,7 @@ use super::Context;
 use super::catalog::{ParsedTopic, Subscriber};
 use super::error::SnsError;
 use super::metrics::TopicCounts;
+use super::target::KIND;
 use super::topic::Topic;
 use super::validation::message::ValidatedMessage;
 use crate::offload::Pacer;
@@ -104,47 +106,66 @@ impl Context<'_> {
         let mut pacer = Pacer::start();
         for subscriber in matching {
             pacer.pace().await;
-            if subscriber.protocol != Protocol::Sqs {
+            let recipient = if subscriber.protocol == Protocol::Sqs {
+                let is_valid = !subscriber.is_raw || message.is_valid_raw;
+                self.subscribed_queue(&topic.arn, subscriber, is_valid, outcome)
+                    .await?
+            } else {
                 let recipient = self.delivery_queue(subscriber).await?;
                 outcome.counts.delivered += u64::from(recipient.is_some());
-                message.publication.recipients.extend(recipient);
-                continue;
-            }
-            let (subscription, is_raw) = (subscriber.id, subscriber.is_raw);
-            let is_valid = !is_raw || message.is_valid_raw;
-            let mut queue = self
-                .recipient(&topic.arn, &subscriber.queue, is_valid)
-                .await?;
-            outcome.counts.delivered += u64::from(queue.is_ok());
-            if let (Err(_), Some(dead_letters)) = (&queue, &subscriber.dead_letter_queue) {
-                queue = match self.recipient(&topic.arn, dead_letters, is_valid).await? {
-                    fallback @ (Ok(_) | Err(DeliveryFailure::KeyDenied(_))) => fallback,
-                    Err(_) => queue,
-                };
-                outcome.counts.dead_letters += u64::from(queue.is_ok());
-            }
-            match queue {
-                Ok(queue) => message.publication.recipients.push(Recipient {
-                    queue,
-                    subscription,
-                    is_raw,
-                }),
-                Err(DeliveryFailure::KeyDenied(rejection)) => {
-                    let queue = subscriber.queue.name.to_string();
-                    return Err(SnsError::KeyDenied { rejection, queue });
-                }
-                Err(failure) => {
-                    outcome.counts.dropped += 1;
-                    outcome.dropped.push(DroppedCopy {
-                        subscription,
-                        queue: subscriber.queue.clone(),
-                        failure,
-                        has_dead_letter_queue: subscriber.dead_letter_queue.is_some(),
-                    });
-                }
-            }
+                outcome.counts.queued += u64::from(recipient.is_some());
+                recipient
+            };
+            message.publication.recipients.extend(recipient);
         }
         Ok(())
+    }
+
+    /// Returns the recipient for a subscriber whose endpoint is a queue. This is its dead-letter queue
+    /// if the subscribed queue does not accept the message.
+    async fn subscribed_queue(
+        &self,
+        topic: &TopicArn,
+        subscriber: &Subscriber,
+        is_valid: bool,
+        outcome: &mut DeliveryOutcome,
+    ) -> Result<Option<Recipient>, SnsError> {
+        let mut queue = self.recipient(topic, &subscriber.queue, is_valid).await?;
+        outcome.counts.delivered += u64::from(queue.is_ok());
+        let cause = queue.as_ref().err().map(|failure| Cause {
+            kind: CauseKind::Rejected,
+            at: self.service.now(),
+            text: failure.to_string(),
+        });
+        if let (Err(_), Some(dead_letters)) = (&queue, &subscriber.dead_letter_queue) {
+            queue = match self.recipient(topic, dead_letters, is_valid).await? {
+                fallback @ (Ok(_) | Err(DeliveryFailure::KeyDenied(_))) => fallback,
+                Err(_) => queue,
+            };
+            outcome.counts.dead_letters += u64::from(queue.is_ok());
+        }
+        match queue {
+            Ok(queue) => Ok(Some(Recipient {
+                queue,
+                subscription: subscriber.id,
+                is_raw: subscriber.is_raw,
+                cause,
+            })),
+            Err(DeliveryFailure::KeyDenied(rejection)) => {
+                let queue = subscriber.queue.name.to_string();
+                Err(SnsError::KeyDenied { rejection, queue })
+            }
+            Err(failure) => {
+                outcome.counts.dropped += 1;
+                outcome.dropped.push(DroppedCopy {
+                    subscription: subscriber.id,
+                    queue: subscriber.queue.clone(),
+                    failure,
+                    has_dead_letter_queue: subscriber.dead_letter_queue.is_some(),
+                });
+                Ok(None)
+            }
+        }
     }
 
     /// Returns the recipient for a subscriber whose endpoint is a URL or a function. Its delivery
@@ -156,6 +177,7 @@ impl Context<'_> {
                 queue: Authorized::new(found?),
                 subscription: subscriber.id,
                 is_raw: subscriber.is_raw,
+                cause: None,
             })),
         }
     }
@@ -274,6 +296,33 @@ pub fn may_deliver(
         Err(AccessError::Denied(_)) => Ok(false),
         authorized => authorized.map(|()| true),
     }
+}
+
+/// Checks that the caller may deliver a dead letter to its subscription again. The caller must be
+/// allowed to publish to the topic, and a subscribed `queue` must still accept the topic.
+pub fn authorize_redelivery(
+    call: &Call<'_>,
+    arn: &TopicArn,
+    queue: Option<&QueueInfo>,
+) -> Result<(), AccessError> {
+    if !call.requester().has_policies() {
+        return Ok(());
+    }
+    let topic = Topic::read(call.backend, arn).map_err(|_| AccessError::Unavailable)?;
+    let mut resource = Resource::new(KIND, arn.to_string(), arn.account.as_str(), &arn.region);
+    if let Some(topic) = &topic {
+        topic.describe(&mut resource);
+    }
+    let mut access = AccessRequest::from(resource);
+    access.requirement = Requirement::AllowedAndSigned;
+    call.authorize("sns:Publish", &access)?;
+    queue.map_or(Ok(()), |queue| {
+        call.authorize_service(
+            &sender(arn),
+            SEND,
+            &delivery_access(arn, call.queue(queue)?),
+        )
+    })
 }
 
 /// Returns the service principal that a topic uses to deliver messages to queues. The principal is

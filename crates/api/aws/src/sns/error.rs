@@ -174,6 +174,7 @@ impl From<ServiceError> for SnsError {
                 ..
             } => throttled(),
             E::DiskFull { reason } => SnsError::Throttled(reason),
+            E::QueueFull { .. } => SnsError::Throttled(format!("The subscribed {error}.")),
             E::Quota(error) => SnsError::Quota(error),
             E::Unsupported { reason } => invalid(reason),
             // A queue's KMS key is checked when the queue is selected as a recipient, so

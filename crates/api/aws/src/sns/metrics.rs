@@ -20,6 +20,8 @@ pub struct TopicCounts {
     /// A message is counted once for each subscription, in exactly one of `delivered`,
     /// `filtered_out`, `dead_letters` and `dropped`.
     pub delivered: u64,
+    /// The part of `delivered` that was only added to the backlog of a URL or a function.
+    pub queued: u64,
     pub filtered_out: u64,
     pub dead_letters: u64,
     /// The number of deliveries that neither the subscribed queue nor a dead-letter queue accepted.
@@ -50,6 +52,7 @@ impl TopicMetrics {
         sums.published += counts.published;
         sums.published_bytes += counts.published_bytes;
         sums.delivered += counts.delivered;
+        sums.queued += counts.queued;
         sums.filtered_out += counts.filtered_out;
         sums.dead_letters += counts.dead_letters;
         sums.dropped += counts.dropped;

@@ -40,7 +40,7 @@ use self::catalog::Catalog;
 pub(crate) use self::certificate::GetCertificate;
 use self::context::Context;
 pub(crate) use self::declarations::is_link;
-pub use self::delivery::may_deliver;
+pub use self::delivery::{authorize_redelivery, may_deliver};
 use self::filtering::Filtering;
 pub(crate) use self::generated::Action;
 pub use self::matching::MatchError;

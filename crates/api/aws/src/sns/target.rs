@@ -22,7 +22,7 @@ use super::topic::Topic;
 use crate::protocol::query::model;
 use crate::protocol::truncate;
 
-const KIND: &str = "AWS::SNS::Topic";
+pub(super) const KIND: &str = "AWS::SNS::Topic";
 const ARN_PARTS: usize = 6;
 
 /// The topic or subscription that a request applies to. A `Target` can be loaded even if the
@@ -127,9 +127,7 @@ impl Target {
             .map(|parsed_topic| &parsed_topic.topic);
         let scope = self.action.scope();
         if let Some(topic) = cached.or(self.topic.as_ref()) {
-            resource.policy = topic.policy.clone();
-            let tags = || Ok(topic.record.value.tags.clone().into_iter().collect());
-            resource.tags = Some(Box::new(tags));
+            topic.describe(&mut resource);
         }
         let mut access = AccessRequest::from(resource);
         access.keys = self.keys.clone();

@@ -1,6 +1,7 @@
 use std::sync::Arc;
 
 use squorum_identities::named_principals;
+use squorum_pipeline::Resource;
 use squorum_policy::Policy;
 use squorum_proto::topic as proto;
 use squorum_records::TypedRecords;
@@ -40,6 +41,13 @@ impl Topic {
             &topic.current_policy(records)?,
         )));
         Ok(Some(topic))
+    }
+
+    /// Adds the topic's policy and tags to the resource that a request is authorized against.
+    pub(super) fn describe<'a>(&'a self, resource: &mut Resource<'a>) {
+        resource.policy = self.policy.clone();
+        let tags = || Ok(self.record.value.tags.clone().into_iter().collect());
+        resource.tags = Some(Box::new(tags));
     }
 
     /// Returns a change that writes this topic's record. The change fails with a conflict if the

@@ -3,9 +3,11 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use percent_encoding::percent_decode;
 use squorum_pipeline::Backend;
 use squorum_pipeline::Call;
 use squorum_types::Caller;
+use squorum_types::cause::{ERROR_HEADER, truncate};
 use squorum_types::service::{Authorized, QueueInfo};
 
 use super::message_attributes::trace_header_of;
@@ -27,6 +29,12 @@ impl Context<'_> {
     pub(super) fn queue_url(&self, queue: &QueueInfo) -> String {
         let account = queue.account.as_str();
         [self.base_url, "/", account, "/", queue.name.as_str()].concat()
+    }
+
+    /// Returns the error that the consumer reports in the request's `Squorum-Error` header.
+    pub(super) fn reported_error(&self) -> Option<String> {
+        let value = self.call.request.head.headers.get(ERROR_HEADER)?;
+        Some(truncate(&percent_decode(value.as_bytes()).decode_utf8_lossy()).to_owned())
     }
 
     /// Returns the request's `X-Amzn-Trace-Id` header, if it is present and valid.

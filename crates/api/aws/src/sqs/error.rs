@@ -206,6 +206,11 @@ pub(crate) enum ApiError {
     )]
     DiskFull { reason: String },
     #[error(
+        "The queue {queue} is full: its tag squorum:control:max-messages allows {limit} messages. \
+         Please retry your request."
+    )]
+    QueueFull { queue: QueueName, limit: u32 },
+    #[error(
         "Your IP address has reached the limit of {limit} connections to this node \
          (--max-connections-per-address). Please retry your request."
     )]
@@ -298,6 +303,7 @@ impl ApiError {
                 );
                 ApiError::invalid(deliver_at, DELIVER_AT, reason)
             }
+            MessageError::QueueFull { queue, limit } => ApiError::QueueFull { queue, limit },
             MessageError::Throttled => ApiError::Throttled,
             MessageError::Unavailable => ApiError::Unavailable,
         }
@@ -393,6 +399,7 @@ impl ApiError {
             E::Unsupported { .. } => S::UnsupportedOperation,
             E::Throttled
             | E::DiskFull { .. }
+            | E::QueueFull { .. }
             | E::TooManyConnections { .. }
             | E::NoMemoryForResponse => S::ThrottlingException,
             E::Unavailable | E::NoMemoryForRequest => S::ServiceUnavailableException,
@@ -521,6 +528,7 @@ impl From<ServiceError> for ApiError {
             ServiceError::OverLimit => ApiError::OverLimit,
             ServiceError::Unsupported { reason } => ApiError::Unsupported { reason },
             ServiceError::Throttled => ApiError::Throttled,
+            ServiceError::QueueFull { queue, limit } => ApiError::QueueFull { queue, limit },
             ServiceError::DiskFull { reason } => ApiError::DiskFull { reason },
             ServiceError::KeyDenied { rejection, message } => {
                 ApiError::KeyDenied { rejection, message }

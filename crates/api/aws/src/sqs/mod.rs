@@ -17,6 +17,7 @@ pub(crate) mod attempt;
 mod authorize;
 mod auto_create;
 mod context;
+mod controls;
 mod declarations;
 mod error;
 mod generated;

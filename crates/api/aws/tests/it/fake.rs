@@ -192,6 +192,8 @@ impl Queues for Fake {
             modified_at: Timestamp(1_700_000_000_123),
             extra_active_partitions: 0,
             shards: Vec::new(),
+            controls: Default::default(),
+            limits_epoch: 0,
         });
         let queue = state.queues.entry(key(&info)).or_insert(Queue {
             info,

@@ -18,6 +18,7 @@ use squorum_types::service::{Authorized, QueueInfo, ServiceError};
 use squorum_types::{Feature, PartitionId};
 use tokio::time::Instant;
 
+pub use self::sources::DeadLetterSource;
 use squorum_node::error::{internal, unavailable};
 use squorum_node::requests::{RequestOptions, unexpected};
 use squorum_node::routing;

@@ -1,4 +1,5 @@
-//! Finds the IDs of selected messages, and the queues from which they were dead-lettered.
+//! Finds the IDs of selected messages, and the queues or subscriptions from which they were
+//! dead-lettered.
 //!
 //! As in a move task, the source is the ARN that the message carries. A queue that was deleted and
 //! recreated under the same name therefore receives the messages of its predecessor.
@@ -20,21 +21,39 @@ use squorum_node::error::unavailable;
 use squorum_node::operations::TOO_MANY_PEEKS;
 use squorum_node::routing;
 
+/// The place to which a redrive returns a message.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum DeadLetterSource {
+    Queue(QueueArn),
+    /// The ID of the subscription for which the message was published.
+    Subscription([u8; 16]),
+}
+
+impl DeadLetterSource {
+    /// Determines the source from the labels of a message. A notification that reached a subscribed
+    /// queue and failed there returns to that queue.
+    pub fn new(arn: &str, subscription: Option<[u8; 16]>) -> Option<DeadLetterSource> {
+        let queue = QueueArn::parse(arn).map(DeadLetterSource::Queue);
+        queue.or(subscription.map(DeadLetterSource::Subscription))
+    }
+}
+
 impl Inspector {
     /// Returns an entry for each of the messages that exists. The entry is `None` if the message
-    /// was not dead-lettered from a queue.
+    /// was sent to this queue directly.
     pub async fn dead_letter_sources_of(
         &self,
         queue: &QueueInfo,
         messages: &[MessageAddress],
-    ) -> Result<BTreeMap<MessageAddress, Option<QueueArn>>, ServiceError> {
+    ) -> Result<BTreeMap<MessageAddress, Option<DeadLetterSource>>, ServiceError> {
         let reads = routing::partitions(queue).map(async |partition| {
             let own = messages.iter().filter(|it| it.partition == partition.index);
             let sources = self.read_sources(partition, own.map(|it| it.seq).collect());
             let sources = sources.await?.messages.into_iter();
-            Ok::<_, ServiceError>(sources.map(move |MessageSource { seq, arn, .. }| {
-                let partition = partition.index;
-                (MessageAddress { partition, seq }, QueueArn::parse(&arn))
+            Ok::<_, ServiceError>(sources.map(move |it: MessageSource| {
+                let (partition, seq) = (partition.index, it.seq);
+                let source = DeadLetterSource::new(&it.arn, it.subscription.first_chunk().copied());
+                (MessageAddress { partition, seq }, source)
             }))
         });
         Ok(try_join_all(reads).await?.into_iter().flatten().collect())
@@ -106,8 +125,13 @@ impl Inspector {
                 if let Some(message) = find_message(&view, shard, partition, seq)? {
                     let id = with_ids.then(|| id_and_group(&message)).flatten();
                     let id = id.map(|(id, _)| id.to_string()).unwrap_or_default();
-                    let arn = message.fields().unwrap_or_default().dead_letter_source;
-                    messages.push(MessageSource { seq, arn, id });
+                    let fields = message.fields().unwrap_or_default();
+                    messages.push(MessageSource {
+                        seq,
+                        arn: fields.dead_letter_source,
+                        id,
+                        subscription: fields.addressee.unwrap_or_default().subscription,
+                    });
                 }
             }
             Ok(MessageSources { messages })

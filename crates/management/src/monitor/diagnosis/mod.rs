@@ -1,5 +1,7 @@
 //! Decides which problems a queue has. This module performs no I/O.
 
+mod controls;
+
 use std::cmp::Reverse;
 use std::time::Duration;
 
@@ -59,8 +61,13 @@ pub(super) fn diagnose(evidence: &Evidence<'_>) -> Vec<Diagnosis> {
         poison_message,
         evidence.hung_consumer(),
         evidence.expiring(),
+        evidence.pause_outlasts_retention(),
+        evidence.paused(),
+        evidence.full(),
         evidence.waiting(),
         evidence.dead_letters(),
+        evidence.retries_outlast_retention(),
+        evidence.inactive_controls(),
     ];
     let problems = problems.into_iter().flatten();
     let diagnoses = problems.map(|(problem, since)| Diagnosis {
@@ -101,7 +108,8 @@ impl Evidence<'_> {
             let is_retried = it.receive_count >= SUSPECT_RECEIVES && self.is_retried_indefinitely();
             let is_overdue = self.is_overdue(it.first_received_at)
                 && (it.in_flight_since.is_some() || self.is_polled());
-            it.blocked_messages > 0 && (is_retried || is_overdue)
+            let is_held_back = self.is_paused() && it.in_flight_since.is_none();
+            it.blocked_messages > 0 && (is_retried || is_overdue) && !is_held_back
         })?;
         let since = message.delivery.first_received_at;
         Some((Problem::BlockedGroup(message), since))
@@ -124,10 +132,11 @@ impl Evidence<'_> {
     }
 
     fn expiring(&self) -> Found {
-        let retention = self.entry.queue.attributes.message_retention_seconds;
-        let retention = Duration::from_secs(retention.into());
+        let retention = self.retention();
         let warning = retention / EXPIRY_WARNING_DIVISOR;
-        let is_available = self.messages.visible + self.messages.in_flight > 0;
+        let may_be_waiting = self.entry.queue.controls.retry_delay.is_some();
+        let is_available = self.messages.visible + self.messages.in_flight > 0
+            || (may_be_waiting && self.has_old_retry());
         let age = self.messages.oldest_age.filter(|_| is_available);
         let time_left = age
             .map(|age| retention.saturating_sub(age))
@@ -143,13 +152,24 @@ impl Evidence<'_> {
 
     fn waiting(&self) -> Found {
         let age = self.messages.oldest_age.filter(|age| *age >= WAIT_MAX)?;
-        if self.messages.visible == 0 || self.entry.is_dead_letter_queue {
+        if self.messages.visible == 0 || self.entry.is_dead_letter_queue || self.is_paused() {
             return None;
+        }
+        // The age of a message that keeps failing says nothing about the others. They are a backlog
+        // only if the consumers need more than a minute for them.
+        let unfinished = self.unfinished.len() as u64;
+        let is_draining = self.has_old_retry()
+            && self.messages.visible <= unfinished.max(self.traffic.received.messages_last_minute);
+        if self.is_at_limit() {
+            return (!is_draining).then(|| (Problem::Limited, self.ago(age)));
         }
         // A consumer may stop polling for a long time while it processes a message. So if any
         // message is in flight, assume that the queue has a consumer.
         if self.is_polled() || self.messages.in_flight > 0 {
-            return Some((Problem::Backlog, self.ago(age)));
+            return (!is_draining).then(|| (Problem::Backlog, self.ago(age)));
+        }
+        if let Some(function) = &self.entry.paused_mapping {
+            return Some((Problem::MappingPaused(function.clone()), self.ago(age)));
         }
         let last_poll = self.traffic.received.last.as_ref();
         Some((
@@ -165,17 +185,26 @@ impl Evidence<'_> {
             let has_messages = self.messages.visible > 0;
             return has_messages.then(|| (Problem::HoldsDeadLetters, sent_at.max(self.previous)));
         }
-        let since = if self.previous.0 == 0 {
-            self.now
-        } else {
-            self.previous
-        };
         (self.traffic.dead_letters_last_hour > 0).then_some((
             Problem::DeadLetters {
                 held: self.dead_letters,
             },
-            since,
+            self.since_previous(),
         ))
+    }
+
+    /// Returns the start time of a problem that leaves no trace of when it began.
+    fn since_previous(&self) -> Timestamp {
+        match self.previous {
+            Timestamp(0) => self.now,
+            previous => previous,
+        }
+    }
+
+    /// Returns `true` if a message that was first received long ago is still in the queue.
+    fn has_old_retry(&self) -> bool {
+        let mut unfinished = self.unfinished.iter().map(|it| &it.delivery);
+        unfinished.any(|it| it.receive_count > 1 && it.first_received_at <= self.ago(WAIT_MAX / 2))
     }
 
     /// Returns the matching message that has been received most often, or else for the longest time.

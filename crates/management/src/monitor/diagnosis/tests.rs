@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use squorum_types::QueueAttributes;
+use squorum_types::controls::Control;
 use squorum_types::service::QueueInfo;
 
 use super::*;
@@ -52,6 +53,8 @@ impl Queue {
                 queue,
                 is_dead_letter_queue: false,
                 redrive: Redrive::NoPolicy,
+                inactive_tags: Vec::new(),
+                paused_mapping: None,
             },
             messages: QueueMessages {
                 visible,
@@ -81,6 +84,20 @@ impl Queue {
             ..UnfinishedMessage::default()
         };
         self.unfinished.push(StuckMessage { id: None, delivery });
+        self
+    }
+
+    fn with(mut self, control: Control, text: &str) -> Queue {
+        let queue = Arc::make_mut(&mut self.entry.queue);
+        queue.controls.set(control, text).unwrap();
+        self
+    }
+
+    fn receiving(mut self, messages_last_minute: u64) -> Queue {
+        self.traffic.received = RecentCalls {
+            messages_last_minute,
+            ..called(1)
+        };
         self
     }
 
@@ -124,6 +141,7 @@ fn a_message_is_poison_only_if_nothing_will_remove_it() {
     );
     queue.entry.redrive = Redrive::Works {
         target: squorum_types::QueueId(2),
+        target_retention_seconds: 1_000,
     };
     assert!(queue.problems().is_empty());
     (queue.entry.redrive, queue.entry.is_dead_letter_queue) = (Redrive::NoPolicy, true);
@@ -198,4 +216,62 @@ fn a_queue_has_no_consumer_from_the_last_poll_onward() {
     assert_eq!(queue.problems(), ["Backlog 500"]);
     queue.entry.is_dead_letter_queue = true;
     assert_eq!(queue.problems(), ["HoldsDeadLetters 5"]);
+}
+
+#[test]
+fn a_pause_or_a_limit_is_reported_instead_of_the_consumers() {
+    let backlog = || Queue::new(500, 0, 100);
+    let paused = backlog().with(Control::Paused, "true");
+    assert_eq!(paused.problems(), ["Paused 5"]);
+    let limited = |received| backlog().with(Control::MaxRate, "1/s").receiving(received);
+    assert_eq!(limited(58).problems(), ["Limited 100"]);
+    assert_eq!(limited(10).problems(), ["Backlog 100"]);
+    let busy = Queue::new(500, 5, 100).with(Control::MaxInFlight, "5");
+    assert_eq!(busy.problems(), ["Limited 100"]);
+    let full = Queue::new(5, 0, 1).with(Control::MaxMessages, "5");
+    assert_eq!(full.problems(), ["Full 5"]);
+    let mut unmapped = backlog();
+    unmapped.entry.paused_mapping = Some("function".to_owned());
+    assert_eq!(unmapped.problems(), ["MappingPaused 100"]);
+}
+
+#[test]
+fn a_message_that_keeps_failing_is_not_a_backlog() {
+    let problems = |visible| {
+        let queue = Queue::new(visible, 1, 100).holding(5, [100, 1], 0);
+        queue.receiving(50).problems()
+    };
+    assert_eq!(problems(3), [""; 0]);
+    assert_eq!(problems(500), ["Backlog 100"]);
+}
+
+#[test]
+fn a_pause_or_a_retry_delay_that_lets_messages_expire_is_reported_in_advance() {
+    let paused = |age, until| {
+        Queue::new(1, 0, age)
+            .with(Control::Paused, until)
+            .problems()
+    };
+    assert_eq!(paused(499, "true"), ["Paused 5"]);
+    let risk = ["PauseOutlastsRetention 5", "Paused 5"];
+    assert_eq!(paused(500, "true"), risk);
+    assert_eq!(paused(1, "2027-01-01T00:00:00Z"), risk);
+
+    let retried = |receives_max, target_retention_seconds| {
+        let mut queue = Queue::new(0, 0, 0).with(Control::RetryDelay, "min=100s");
+        let info = Arc::make_mut(&mut queue.entry.queue);
+        info.attributes.redrive_policy = Some(squorum_types::RedrivePolicy {
+            text: String::new(),
+            target: info.arn(),
+            receives_max,
+        });
+        queue.entry.redrive = Redrive::Works {
+            target: squorum_types::QueueId(2),
+            target_retention_seconds,
+        };
+        queue.problems()
+    };
+    assert_eq!(retried(4, 1_000), [""; 0]);
+    assert_eq!(retried(4, 700), ["RetriesOutlastRetention 5"]);
+    assert_eq!(retried(5, 9_000), ["RetriesOutlastRetention 5"]);
 }

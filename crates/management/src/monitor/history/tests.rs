@@ -22,6 +22,7 @@ fn queue(id: u64, visible: u64, sent_last_minute: u64) -> QueueOverview {
         traffic,
         is_dead_letter_queue: false,
         problems: Vec::new(),
+        inactive_tags: Default::default(),
     }
 }
 

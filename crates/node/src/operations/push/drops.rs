@@ -1,7 +1,7 @@
 //! Remembers the notifications that this node has dropped.
 //!
 //! A dropped notification leaves no backlog, and the next delivery may succeed, so nothing else shows
-//! that it was lost. The counts are kept in memory, and outlast the move of a job to another node.
+//! that it was lost. The counts are kept in memory, and a runner saves them for its successor.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -42,18 +42,12 @@ impl Drops {
         subscription: String,
         reason: &str,
         now: Timestamp,
+        new_series: impl FnOnce() -> u64,
     ) -> Option<u64> {
-        let (report, warned_at, _) = match self.reports.entry(subscription.clone()) {
-            Entry::Occupied(entry) => entry.into_mut(),
-            Entry::Vacant(entry) => {
-                let mut fields = subscription.split(':').skip(4);
-                let topic = Claimant::new(fields.next().unwrap_or(""), fields.next());
-                let place = self.places.try_acquire(topic, 1)?;
-                entry.insert((DropReport::default(), now, place))
-            }
-        };
+        let (report, warned_at, _) = self.entry(&subscription, now)?;
         if report.count == 0 || !is_recent(report, now) {
             (report.subscription, report.count, report.first_at_ms) = (subscription, 0, now.0);
+            report.series = new_series();
         }
         let reason = String::from_iter(reason.chars().take(REASON_CHARACTERS_MAX));
         (report.reason, report.last_at_ms) = (printable::line(&reason).into(), now.0);
@@ -63,6 +57,28 @@ impl Drops {
         is_due.then(|| {
             *warned_at = now;
             report.count
+        })
+    }
+
+    /// Continues the count of another node, unless this node has a more recent one.
+    pub(super) fn resume(&mut self, saved: DropReport, now: Timestamp) {
+        if let Some((report, ..)) = self.entry(&saved.subscription, now)
+            && report.last_at_ms < saved.last_at_ms
+        {
+            *report = saved;
+        }
+    }
+
+    /// Returns the entry of a subscription, or `None` if there is no place for a new one.
+    fn entry(&mut self, arn: &str, now: Timestamp) -> Option<&mut (DropReport, Timestamp, Share)> {
+        Some(match self.reports.entry(arn.to_owned()) {
+            Entry::Occupied(entry) => entry.into_mut(),
+            Entry::Vacant(entry) => {
+                let mut fields = arn.split(':').skip(4);
+                let topic = Claimant::new(fields.next().unwrap_or(""), fields.next());
+                let place = self.places.try_acquire(topic, 1)?;
+                entry.insert((DropReport::default(), now, place))
+            }
         })
     }
 
@@ -91,7 +107,7 @@ mod tests {
     fn drops_are_reported_until_an_hour_after_the_last() {
         let mut drops = Drops::default();
         for at in [5, REPORTED_MS] {
-            drops.record("a".to_owned(), "401", Timestamp(at));
+            drops.record("a".to_owned(), "401", Timestamp(at), || 7);
         }
         let reports = drops.recent(9, Timestamp(2 * REPORTED_MS - 1));
         assert_eq!((reports[0].count, reports[0].first_at_ms), (2, 5));
@@ -102,7 +118,7 @@ mod tests {
     fn a_warning_is_due_when_the_total_doubles_or_after_a_minute() {
         let mut drops = Drops::default();
         let times = [0, 1, 2, 3, 4, 60_003, 60_004, 2 * REPORTED_MS];
-        let totals = times.map(|at| drops.record("a".to_owned(), "401", Timestamp(at)));
+        let totals = times.map(|at| drops.record("a".to_owned(), "401", Timestamp(at), || 7));
         assert_eq!(
             totals.map(Option::unwrap_or_default),
             [1, 2, 0, 4, 0, 6, 0, 1]
@@ -110,17 +126,32 @@ mod tests {
     }
 
     #[test]
+    fn a_successor_continues_the_count_without_doubling_it() {
+        let (mut first, mut second) = (Drops::default(), Drops::default());
+        first.record("a".to_owned(), "401", Timestamp(1), || 7);
+        let saved = first.recent(1, Timestamp(2)).remove(0);
+        second.resume(saved.clone(), Timestamp(2));
+        second.record("a".to_owned(), "401", Timestamp(3), || 8);
+        let reports = [saved, second.recent(1, Timestamp(3)).remove(0)];
+        let merged = squorum_cluster::merge_drops(reports.iter());
+        assert_eq!((merged[0].count, merged[0].first_at_ms), (2, 1));
+    }
+
+    #[test]
     fn one_topic_leaves_room_for_the_subscriptions_of_others() {
         let mut drops = Drops::default();
         for number in 0..=SUBSCRIPTIONS_MAX {
-            drops.record(number.to_string(), "401", Timestamp(1));
+            drops.record(number.to_string(), "401", Timestamp(1), || 7);
         }
         assert_eq!(
             drops.recent(usize::MAX, Timestamp(1)).len(),
             SUBSCRIPTIONS_MAX * 9 / 10
         );
         let other = "arn:aws:sns:us-east-1:111111111111:topic:id".to_owned();
-        assert_eq!(drops.record(other, "401", Timestamp(1)), Some(1));
-        assert_eq!(drops.record("0".to_owned(), "401", Timestamp(1)), Some(2));
+        assert_eq!(drops.record(other, "401", Timestamp(1), || 7), Some(1));
+        assert_eq!(
+            drops.record("0".to_owned(), "401", Timestamp(1), || 7),
+            Some(2)
+        );
     }
 }

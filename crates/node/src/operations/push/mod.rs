@@ -15,6 +15,7 @@ use parking_lot::Mutex;
 use squorum_functions::address::{self, MemberAddresses};
 use squorum_functions::{Activity, Assignment, EndpointError, PushHost, PushService, PushSettings};
 use squorum_identities::Identities;
+use squorum_proto::push::DropReport;
 use squorum_records::RecordError;
 use squorum_types::service::{QueueInfo, ServiceError};
 use tokio::net::lookup_host;
@@ -68,6 +69,15 @@ impl PushService for Gateway {
 impl PushHost for Gateway {
     fn push_activity(&self) -> &Activity {
         &self.push.activity
+    }
+
+    fn recent_drops(&self) -> Vec<DropReport> {
+        self.local_drops(usize::MAX)
+    }
+
+    fn continue_drops(&self, drops: DropReport) {
+        let now = self.groups.meta.wall();
+        self.push.drops.lock().resume(drops, now);
     }
 
     async fn next_assignment(&self, seen: &Assignment) -> Assignment {

@@ -100,6 +100,7 @@ impl Gateway {
     pub(super) async fn end_hold(&self, queue: &Arc<QueueInfo>, held: &[ReceivedMessage]) {
         let entries = held.iter();
         let entries = entries.map(|message| ChangeVisibilityEntry {
+            error: None,
             handle: message.receipt_handle.clone(),
             visibility_timeout_seconds: 0,
         });

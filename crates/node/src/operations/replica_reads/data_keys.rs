@@ -11,7 +11,7 @@ use squorum_store::stub::is_stub;
 use squorum_store::{StoreError, View};
 use squorum_types::ShardId;
 
-use crate::encryption::kms_data_key_of;
+use crate::encryption::kms_data_keys_of;
 
 /// Maximum time that a node spends on scanning its replicas.
 const SCAN_TIMEOUT: Duration = Duration::from_secs(6);
@@ -35,7 +35,7 @@ impl DataKeyScanner {
         let scanned = scan_envelopes(view, shard, |envelope| {
             // A stub does not show which key its body needs once it has been repaired.
             has_stub |= is_stub(&envelope);
-            if let Some(name) = kms_data_key_of(envelope) {
+            for name in kms_data_keys_of(envelope) {
                 *counts.entry(name).or_default() += 1;
             }
             match counts.len() < DATA_KEYS_MAX && started_at.elapsed() < SCAN_TIMEOUT {

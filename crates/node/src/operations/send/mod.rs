@@ -5,6 +5,7 @@ mod prepared;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::future::join_all;
 use squorum_meta::QueueKey;
@@ -32,7 +33,16 @@ pub fn sequence_number(seq: u64) -> u128 {
     SEQUENCE_NUMBER_BASE + u128::from(seq) * SEQUENCE_NUMBER_STEP
 }
 
+/// A partition that has refused a message asks the ledger for more space. The gateway tries again this
+/// often, with this pause, while the queue does not appear to be full.
+const REFUSED_ATTEMPTS_MAX: usize = 20;
+const REFUSED_PAUSE: Duration = Duration::from_millis(25);
+
 type Results = Vec<Result<SentMessage, MessageError>>;
+
+fn is_refused(result: &Result<SentMessage, MessageError>) -> bool {
+    matches!(result, Err(MessageError::QueueFull { .. }))
+}
 
 impl Gateway {
     pub(crate) async fn send(
@@ -78,7 +88,43 @@ impl Gateway {
                 _ => break,
             }
         }
+        if results.iter().any(is_refused) {
+            return Box::pin(self.retry_refused(queue.id, &admission, prepared, results)).await;
+        }
         Ok(results)
+    }
+
+    /// Sends the messages again that a partition had no space for.
+    async fn retry_refused(
+        &self,
+        queue: QueueId,
+        admission: &Admission,
+        mut prepared: Vec<Prepared>,
+        mut results: Results,
+    ) -> Result<Results, ServiceError> {
+        for _ in 0..REFUSED_ATTEMPTS_MAX {
+            prepared.retain(|message| is_refused(&results[message.position]));
+            let current = self.groups.meta.queue(queue).ok().flatten();
+            let Some(queue) = current.filter(|_| !prepared.is_empty()) else {
+                break;
+            };
+            if self.space_in(&queue).await == Some(0) {
+                break;
+            }
+            tokio::time::sleep(self.time_limits().scale(REFUSED_PAUSE)).await;
+            self.send_prepared(&queue, admission, &prepared, &mut results)
+                .await;
+        }
+        match results.first() {
+            // SDKs retry a request that was throttled, but not the entries of a batch.
+            Some(Err(MessageError::QueueFull { queue, limit }))
+                if results.iter().all(is_refused) =>
+            {
+                let (queue, limit) = (queue.clone(), *limit);
+                Err(ServiceError::QueueFull { queue, limit })
+            }
+            _ => Ok(results),
+        }
     }
 
     pub(super) fn admit_to_disks(
@@ -224,10 +270,16 @@ impl Gateway {
             results.push(match message.check(&queue, now) {
                 Ok(()) => {
                     let sent = sent.next().ok_or_else(result_count_mismatch)?;
-                    Ok(SentMessage {
-                        id: reported_id(message.id, sent)?,
-                        sequence_number: fifo.then(|| sequence_number(sent.seq)),
-                    })
+                    match queue.controls.limits.messages_max {
+                        Some(limit) if sent.is_refused => Err(MessageError::QueueFull {
+                            queue: queue.name.clone(),
+                            limit,
+                        }),
+                        _ => Ok(SentMessage {
+                            id: reported_id(message.id, sent)?,
+                            sequence_number: fifo.then(|| sequence_number(sent.seq)),
+                        }),
+                    }
                 }
                 Err(error) => Err(error),
             });

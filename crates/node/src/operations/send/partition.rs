@@ -7,6 +7,7 @@ use squorum_types::service::QueueInfo;
 use squorum_types::{Feature, PartitionId};
 
 use crate::operations::Gateway;
+use crate::operations::controls::first_partition;
 use crate::operations::poll_order::Distance;
 use crate::routing;
 
@@ -32,6 +33,9 @@ impl Gateway {
     /// If a partition has no leader or no disk space, or the gateway already has many sends pending
     /// for it, the next one is tried. If all are busy, the gateway takes turns among the nearest ones.
     pub(in crate::operations) fn partition_for_send(&self, queue: &QueueInfo) -> PartitionId {
+        if queue.is_confined() {
+            return first_partition(queue.id);
+        }
         let has_space = |partition: &PartitionId| {
             let shard = self.shard_of(queue, *partition);
             shard.is_ok_and(|shard| self.disks.has_space_for(shard.id, queue.id))

@@ -9,6 +9,7 @@
 //!    never lost when a waiter is cancelled.
 //! 3. The waiters on a partition are woken in FIFO order.
 
+mod credit;
 mod offers;
 #[cfg(test)]
 mod tests;
@@ -42,6 +43,7 @@ struct Shared {
     /// Notified when a new timer is due before all existing timers. Other new timers do not trigger
     /// a notification, because under load nearly every log entry adds one.
     due_changed: Notify,
+    credit_changed: Notify,
 }
 
 #[derive(Debug, Default)]
@@ -49,6 +51,8 @@ struct Inner {
     partitions: BTreeMap<PartitionId, Slot>,
     due: BTreeSet<(Timestamp, PartitionId)>,
     background_work: bool,
+    /// The partitions whose credit notices this node has not sent since they last changed.
+    unsent_credit: BTreeSet<PartitionId>,
 }
 
 /// Message counts summed over a set of partitions.
@@ -125,6 +129,9 @@ impl ReadinessIndex {
         inner.background_work = background_work;
         if inner.first_due() < first_due || background_work {
             self.shared.due_changed.notify_one();
+        }
+        if !inner.unsent_credit.is_empty() {
+            self.shared.credit_changed.notify_one();
         }
     }
 
@@ -364,6 +371,12 @@ impl Inner {
         slot.offers.wake(partition, status.deliverable);
         if old.deliverable == 0 && status.deliverable > 0 {
             slot.wait_time = WaitTime::starting_now();
+        }
+        if old.credit_sequence != status.credit_sequence {
+            match status.credit_sequence {
+                0 => self.unsent_credit.remove(&partition),
+                _ => self.unsent_credit.insert(partition),
+            };
         }
         if old.next_due != status.next_due {
             if let Some(due) = old.next_due {

@@ -27,6 +27,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use self::state::TaskState;
+use crate::operations::WeakGateway;
 use crate::proposals::MetaHandle;
 use crate::quotas::AccountQuotas;
 use crate::requests::{OperationError, unexpected};
@@ -46,16 +47,23 @@ pub(crate) struct Mover {
     meta: MetaHandle,
     shards: Shards,
     quotas: Arc<AccountQuotas>,
+    gateway: WeakGateway,
     /// The rate limiter and progress of each running task, keyed by queue and task number.
     states: BTreeMap<(QueueId, u64), TaskState>,
 }
 
 impl Mover {
-    pub(crate) fn new(meta: MetaHandle, shards: Shards, quotas: Arc<AccountQuotas>) -> Mover {
+    pub(crate) fn new(
+        meta: MetaHandle,
+        shards: Shards,
+        quotas: Arc<AccountQuotas>,
+        gateway: WeakGateway,
+    ) -> Mover {
         Mover {
             meta,
             shards,
             quotas,
+            gateway,
             states: BTreeMap::new(),
         }
     }
@@ -97,6 +105,7 @@ impl Mover {
             let task_step = TaskStep {
                 meta,
                 shards,
+                gateway: &self.gateway,
                 info,
                 task,
                 is_paused: quotas.pauses_move(info, task),
@@ -138,6 +147,7 @@ impl Mover {
 struct TaskStep<'a> {
     meta: &'a MetaHandle,
     shards: &'a Shards,
+    gateway: &'a WeakGateway,
     info: &'a QueueInfo,
     task: &'a MoveTask,
     is_paused: bool,
@@ -149,12 +159,13 @@ impl TaskStep<'_> {
         let routes = self.routes(state).await?;
         let failure = routes.as_ref().err().copied();
         let may_move = !cancelling && failure.is_none() && state.failure.is_none();
+        let routes = routes.unwrap_or_default();
         let count = if may_move && !self.is_paused {
-            state.count(self.task)
+            state.count(self.task).min(self.space(&routes).await?)
         } else {
             0
         };
-        let steps = self.move_messages(state, count, routes.unwrap_or_default());
+        let steps = self.move_messages(state, count, routes);
         let steps = steps.await?;
         state.set_left(steps.iter().map(|(progress, _)| progress.left));
         for (progress, message) in &steps {

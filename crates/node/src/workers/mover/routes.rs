@@ -2,6 +2,7 @@
 
 use squorum_meta::QueueKey;
 use squorum_proto::queue::{MoveRoute, TransferTarget};
+use squorum_types::QueueId;
 use squorum_types::limits::LIST_QUEUES_MAX;
 use squorum_types::service::{MoveFailure, Page, QueueInfo, ServiceError};
 
@@ -43,6 +44,18 @@ impl TaskStep<'_> {
             routes.extend(target.map(|target| self.route(origin.0, &target)));
         }
         Ok(Ok(routes))
+    }
+
+    /// Returns the number of messages that fit into each of the destinations.
+    pub(super) async fn space(&self, routes: &[MoveRoute]) -> Result<u32, ServiceError> {
+        let mut least = u64::MAX;
+        for target in routes.iter().flat_map(|route| &route.target) {
+            let queue = self.meta.queue(QueueId(target.queue))?;
+            if let Some((gateway, queue)) = self.gateway.get().zip(queue) {
+                least = least.min(gateway.space_in(&queue).await.unwrap_or(u64::MAX));
+            }
+        }
+        Ok(u32::try_from(least).unwrap_or(u32::MAX))
     }
 
     fn route(&self, origin: u64, target: &QueueInfo) -> MoveRoute {

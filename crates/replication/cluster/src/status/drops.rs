@@ -16,6 +16,12 @@ const DESCRIBED_MAX: usize = 3;
 /// subscription if each of them has published to its topic or has been its runner.
 pub fn merge_drops<'a>(reports: impl Iterator<Item = &'a DropReport>) -> Vec<DropReport> {
     let mut sums = BTreeMap::<&str, DropReport>::new();
+    // A runner continues the count of its predecessor, which may still report a part of it.
+    let mut reports = Vec::from_iter(reports);
+    reports.sort_by_key(|it| (&it.subscription, it.series, Reverse(it.count)));
+    reports.dedup_by(|one, other| {
+        one.series != 0 && (&one.subscription, one.series) == (&other.subscription, other.series)
+    });
     for report in reports {
         let add = |sum: &mut DropReport| {
             sum.count = sum.count.saturating_add(report.count);

@@ -104,6 +104,7 @@ impl Cluster {
             allows_recent_deletion: false,
             deduplication_key: 0,
             shards: Vec::new(),
+            controls: None,
         })))
     }
 

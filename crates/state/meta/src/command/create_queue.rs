@@ -1,5 +1,6 @@
 use squorum_proto::{MalformedError, decode_shards, encode_shards, meta as proto};
 use squorum_store::{StoreError, View};
+use squorum_types::controls::{Controls, PREFIX};
 use squorum_types::service::QueueInfo;
 use squorum_types::{
     AccountId, AttributeChanges, DeduplicationScope, QueueAttributes, QueueId, QueueName,
@@ -34,6 +35,9 @@ pub struct CreateQueue {
     pub request_id: RequestId,
     /// The queue's tags. If the queue already exists, it must have all of these tags.
     pub tags: QueueTags,
+    /// The controls that `tags` describe. If this is set, their tags are not compared, so that an
+    /// application can still start after an operator has changed a control.
+    pub controls: Option<Controls>,
     /// Whether to skip the 60 s wait before the name of a deleted queue can be reused.
     pub allows_recent_deletion: bool,
     /// See [`QueueInfo::deduplication_key`]. Must be 0 below feature level 6.
@@ -71,6 +75,7 @@ impl From<&CreateQueue> for proto::CreateQueue {
             shards: encode_shards(&create.shards),
             request_id: create.request_id.encode(),
             tags: rows::encode_tags(&create.tags),
+            controls: create.controls.as_ref().map(Into::into),
             allows_recent_deletion: create.allows_recent_deletion,
             deduplication_key: create.deduplication_key,
         }
@@ -110,6 +115,11 @@ impl CreateQueue {
             shards,
             request_id: RequestId::decode(&create.request_id)?,
             tags: decode_tags(&create.tags)?,
+            controls: create
+                .controls
+                .as_ref()
+                .map(TryInto::try_into)
+                .transpose()?,
             allows_recent_deletion: create.allows_recent_deletion,
             deduplication_key: create.deduplication_key,
         })
@@ -164,7 +174,8 @@ impl CreateQueue {
             return Ok(CreateQueueOutcome::NameExists { attribute });
         }
         let current = rows::get_tags(&context.txn, record.info.id)?;
-        let mut given = self.tags.iter();
+        let is_control = |key: &str| self.controls.is_some() && key.starts_with(PREFIX);
+        let mut given = self.tags.iter().filter(|(key, _)| !is_control(key));
         Ok(
             match given.all(|(key, value)| current.get(key) == Some(value)) {
                 true => CreateQueueOutcome::Exists(Box::new(record)),
@@ -222,6 +233,7 @@ impl CreateQueue {
             region,
             name,
         } = self.key.clone();
+        let controls = self.controls.unwrap_or_default();
         QueueRecord {
             info: QueueInfo {
                 id,
@@ -232,6 +244,8 @@ impl CreateQueue {
                 deduplicates_by_group: deduplicates_by_group(&self.attributes),
                 deduplication_key: self.deduplication_key,
                 attributes: self.attributes.clone(),
+                controls,
+                limits_epoch: controls.limits.is_any().into(),
                 partition_count: self.partition_count,
                 shards: self.shards.clone(),
                 extra_active_partitions: 0,

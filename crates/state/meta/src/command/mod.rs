@@ -9,6 +9,7 @@ pub(crate) mod bootstrap;
 mod change_cluster_settings;
 mod change_records;
 pub(crate) mod context;
+mod controls;
 mod create_queue;
 mod delete_queue;
 pub(crate) mod deleted_names;
@@ -304,8 +305,8 @@ pub(crate) fn run<V: View>(
         Command::ChangePlacement(change) => change.apply(context, cluster)?,
         Command::AddPermission(add) => Outcome::Permission(add.apply(context, cluster)?),
         Command::RemovePermission(remove) => Outcome::Permission(remove.apply(context, cluster)?),
-        Command::TagQueue(tag) => Outcome::Tags(tag.apply(context)?),
-        Command::UntagQueue(untag) => Outcome::Tags(untag.apply(context)?),
+        Command::TagQueue(tag) => Outcome::Tags(tag.apply(context, cluster)?),
+        Command::UntagQueue(untag) => Outcome::Tags(untag.apply(context, cluster)?),
         Command::ChangeRecords(change) => Outcome::Records(change.apply(context, cluster)?),
         Command::Restore(restore) => restore.apply(context, cluster)?,
     };

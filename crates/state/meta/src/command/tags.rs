@@ -2,10 +2,13 @@
 
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::{StoreError, View};
+use squorum_types::controls::Controls;
 use squorum_types::limits::TAGS_MAX;
 use squorum_types::{QueueId, QueueTags};
 
 use super::context::Context;
+use super::controls;
+use crate::Cluster;
 use crate::rows::{self, encode_tags};
 
 /// Adds tags to a queue, overwriting existing tags that have the same keys.
@@ -13,9 +16,12 @@ use crate::rows::{self, encode_tags};
 pub struct TagQueue {
     pub queue: QueueId,
     pub tags: QueueTags,
+    /// The new values of the controls whose keys are in `tags`, or `None` to change no control.
+    pub controls: Option<Controls>,
 }
 
-/// Removes tags from a queue. Keys that the queue does not have are ignored.
+/// Removes tags from a queue, and turns off their controls. Keys that the queue does not have are
+/// ignored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UntagQueue {
     pub queue: QueueId,
@@ -36,6 +42,7 @@ impl From<&TagQueue> for proto::TagQueue {
         proto::TagQueue {
             queue: tag.queue.0,
             tags: encode_tags(&tag.tags),
+            controls: tag.controls.as_ref().map(Into::into),
         }
     }
 }
@@ -63,21 +70,26 @@ impl TagQueue {
         Ok(TagQueue {
             queue: QueueId(tag.queue),
             tags: decode_tags(&tag.tags)?,
+            controls: tag.controls.as_ref().map(TryInto::try_into).transpose()?,
         })
     }
 
     pub(super) fn apply<V: View>(
         self,
         context: &mut Context<'_, V>,
+        cluster: &Cluster,
     ) -> Result<TagsOutcome, StoreError> {
-        if context.live_queue(self.queue)?.is_none() {
+        let Some(record) = context.live_queue(self.queue)? else {
             return Ok(TagsOutcome::NoSuchQueue);
-        }
+        };
         let before = rows::get_tags(&context.txn, self.queue)?;
         let mut after = before.clone();
-        after.extend(self.tags);
+        after.extend(self.tags.clone());
         if after.len() > TAGS_MAX {
             return Ok(TagsOutcome::TooMany);
+        }
+        if let Some(new) = &self.controls {
+            controls::change(context, cluster, record, self.tags.keys(), new);
         }
         rows::change_tags(&mut context.txn, self.queue, (&before, &after));
         Ok(TagsOutcome::Changed)
@@ -88,15 +100,18 @@ impl UntagQueue {
     pub(super) fn apply<V: View>(
         self,
         context: &mut Context<'_, V>,
+        cluster: &Cluster,
     ) -> Result<TagsOutcome, StoreError> {
-        if context.live_queue(self.queue)?.is_none() {
+        let Some(record) = context.live_queue(self.queue)? else {
             return Ok(TagsOutcome::NoSuchQueue);
-        }
+        };
         let before = rows::get_tags(&context.txn, self.queue)?;
         let mut after = before.clone();
         for key in &self.keys {
             after.remove(key);
         }
+        let off = Controls::default();
+        controls::change(context, cluster, record, self.keys.iter(), &off);
         rows::change_tags(&mut context.txn, self.queue, (&before, &after));
         Ok(TagsOutcome::Changed)
     }

@@ -105,6 +105,7 @@ fn tag(value: &str) -> Command {
     Command::TagQueue(Box::new(TagQueue {
         queue: QUEUE,
         tags: [("k".to_owned(), value.to_owned())].into(),
+        controls: None,
     }))
 }
 

@@ -240,7 +240,11 @@ impl Generator {
                     let many = first..first + 40;
                     tags.extend(many.map(|number| (format!("{number}"), String::new())));
                 }
-                Command::TagQueue(Box::new(TagQueue { queue, tags }))
+                Command::TagQueue(Box::new(TagQueue {
+                    queue,
+                    tags,
+                    controls: None,
+                }))
             }
             7 => Command::UntagQueue(Box::new(UntagQueue {
                 queue,

@@ -243,6 +243,7 @@ fn later_commands() -> Vec<Command> {
         Command::TagQueue(Box::new(TagQueue {
             queue,
             tags: [(text("a"), text("b"))].into(),
+            controls: None,
         })),
         Command::UntagQueue(Box::new(UntagQueue {
             queue,

@@ -820,6 +820,8 @@ fn new_queue(create: &CreateQueue, id: QueueId, clock: u64) -> VisibleQueue {
             modified_at: Timestamp(clock),
             extra_active_partitions: 0,
             shards: Vec::new(),
+            controls: Default::default(),
+            limits_epoch: 0,
         },
         dropping: false,
         purge_id: 0,

@@ -88,6 +88,7 @@ fn tag(count: usize, value: &str) -> Command {
     Command::TagQueue(Box::new(TagQueue {
         queue: QUEUE,
         tags: tags.collect(),
+        controls: None,
     }))
 }
 
@@ -164,6 +165,7 @@ fn a_queue_has_fifty_tags_at_most() {
         tags: [("0", "newer"), ("more", "")]
             .map(|(key, value)| (key.to_owned(), value.to_owned()))
             .into(),
+        controls: None,
     }));
     assert_eq!(run.one(more.clone()), outcome(TagsOutcome::TooMany));
     assert_eq!(

@@ -67,6 +67,7 @@ pub(crate) fn create(key: QueueKey, given: AttributeChanges, request_id: Request
         allows_recent_deletion: false,
         deduplication_key: 0,
         shards: Vec::new(),
+        controls: None,
     }
 }
 

@@ -7,6 +7,7 @@ use squorum_types::{PartitionId, ShardId};
 
 use super::Summary;
 use crate::keys::{ShardKeys, Table};
+use crate::partition::is_in_flight;
 use crate::rows::{self, corrupt};
 use crate::sizes::generation_of;
 use crate::stored_message::MessageHead;
@@ -44,7 +45,7 @@ impl Recount {
             self.counts_of(row)?.messages += 1;
         } else if is_in(Table::Delivery) {
             let delivery: DeliveryRow = rows::decode(row.value.clone())?;
-            self.counts_of(row)?.in_flight += u64::from(delivery.deadline_ms > 0);
+            self.counts_of(row)?.in_flight += u64::from(is_in_flight(&delivery));
         } else if is_in(Table::Outbox) {
             rows::decode::<OutboxRow>(row.value.clone())?;
             self.transfers += 1;

@@ -134,7 +134,7 @@ pub(super) fn deliver<T: Txn>(
         shard.discards.queue_deleted += 1;
         return Ok(());
     };
-    // Add the `addressee` field by appending it to the encoded envelope. Protobuf merges the fields
+    // Add the `addressee` and the `cause` by appending them to the encoded envelope. Protobuf merges the fields
     // of concatenated messages, so we don't need to decode the envelope.
     let label = MessageEnvelope {
         addressee: Some(Addressee {
@@ -142,6 +142,7 @@ pub(super) fn deliver<T: Txn>(
             is_raw: recipient.is_raw,
             seq: fan_out_batch.seq,
         }),
+        cause: recipient.cause.clone(),
         ..MessageEnvelope::default()
     };
     let copy = NewMessage {

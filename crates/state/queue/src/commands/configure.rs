@@ -1,9 +1,12 @@
-use squorum_proto::queue::{Configure, DeadLetters, Outcome, QueueRow, RejectionReason};
+use squorum_proto::decode_controls;
+use squorum_proto::queue::{
+    Configure, DeadLetters, Outcome, QueueRow, QueueSettings, RejectionReason,
+};
 use squorum_store::{StoreError, Txn};
-use squorum_types::QueueId;
+use squorum_types::{PartitionId, QueueId};
 
 use super::{done, rejected};
-use crate::partition::is_valid_target;
+use crate::partition::{is_valid_target, shard_of};
 use crate::shard::Shard;
 
 /// Registers a queue on this shard, or updates its settings to a newer version.
@@ -20,7 +23,7 @@ pub(super) fn run<T: Txn>(
         let target = dead_letters.target.as_ref();
         dead_letters.receives_max > 0 && target.is_some_and(is_valid_target)
     };
-    if !dead_letters.is_none_or(well_formed) {
+    if !dead_letters.is_none_or(well_formed) || !has_valid_controls(settings) {
         return Ok(rejected(RejectionReason::Malformed));
     }
     let queue = QueueId(configure.queue);
@@ -48,5 +51,23 @@ pub(super) fn run<T: Txn>(
     };
     shard.queues.put(txn, shard.keys, queue, row);
     shard.partitions.touch_queue(txn, queue, &shard.limits)?;
+    // The ledger waits for a report from every partition, including those that were never used.
+    if let Some(layout) = &settings.layout {
+        for index in
+            (0..layout.partition_count as u16).filter(|it| shard_of(layout, *it) == shard.id)
+        {
+            let id = PartitionId { queue, index };
+            shard.partitions.touch(txn, id, &shard.limits)?;
+        }
+    }
     Ok(done())
+}
+
+fn has_valid_controls(settings: &QueueSettings) -> bool {
+    let Ok(controls) = decode_controls(settings.controls.as_ref()) else {
+        return false;
+    };
+    let has_epoch = settings.controls.is_some_and(|it| it.epoch > 0);
+    has_epoch == controls.limits.is_any()
+        && settings.layout.as_ref().map_or(!has_epoch, is_valid_target)
 }

@@ -29,7 +29,8 @@ pub(super) fn run<T: Txn>(
         // queue only accepts the current handle, because another consumer may have received the
         // message after an older handle was issued.
         let current = delivery.delivery_number == reference.delivery_number
-            && delivery.deadline_ms > step.now.0;
+            && delivery.deadline_ms > step.now.0
+            && !delivery.is_waiting;
         if step.settings.fifo && !current {
             results.push(EntryResult::Expired);
             continue;

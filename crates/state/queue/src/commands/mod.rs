@@ -5,6 +5,7 @@ mod accept_transfers;
 mod act_on_messages;
 mod change_visibility;
 mod configure;
+mod credit;
 mod defer;
 mod delete;
 mod drop_queue;
@@ -81,7 +82,7 @@ pub(crate) fn run_on_queues<T: Txn>(
         Some(Operation::Send(send)) => {
             let (name, version) = (&send.partition, send.version);
             with_partition(shard, txn, name, version, false, |partition, step| {
-                send::run(partition, step, &send.messages)
+                send::run_within_limit(partition, step, &send.messages)
             })
         }
         Some(Operation::Receive(receive)) => {
@@ -116,6 +117,8 @@ pub(crate) fn run_on_queues<T: Txn>(
             })
         }
         Some(Operation::ActOnMessages(command)) => act_on_messages::run(shard, txn, command),
+        Some(Operation::ReportCredit(report)) => credit::report(shard, txn, report),
+        Some(Operation::GrantCredit(grant)) => credit::grant(shard, txn, grant),
         Some(Operation::Release(release)) => {
             release::run(shard, txn, session, command.number, release).map(CommandResult::from)
         }

@@ -17,7 +17,17 @@ pub(super) fn run<T: Txn>(
         return Ok(rejected(RejectionReason::Malformed));
     }
     step.may_be_expired = !partition.advance(step)?;
-    let timeout_ms = receive.visibility_timeout_ms;
+    let (mut timeout_ms, mut allowed) = (receive.visibility_timeout_ms, u64::MAX);
+    if step.settings.controls.is_some() {
+        let controls = step.controls();
+        if step.time().is_paused(&controls) {
+            return Ok(received(Vec::new(), receive));
+        }
+        partition.settle_credit(step.settings, step.time());
+        allowed = partition.allowed_deliveries(&controls, step.time());
+        // A delivery that would end at once must still start the retry delay.
+        timeout_ms = timeout_ms.max(controls.retry_delay.is_some().into());
+    }
     let attempt = receive.attempt_hash.first_chunk::<16>().copied();
     if let Some(attempt) = attempt.filter(|_| step.settings.fifo) {
         match partition.replay_attempt(step, attempt, timeout_ms)? {
@@ -27,13 +37,14 @@ pub(super) fn run<T: Txn>(
         }
     }
     let full = partition.row.in_flight >= step.limits.in_flight_max;
-    if full && !step.settings.fifo && !receive.replay_only {
+    if full && !step.settings.fifo && !receive.replay_only && allowed > 0 {
         return Ok(rejected(RejectionReason::OverLimit));
     }
-    if full || receive.replay_only {
+    if full || receive.replay_only || allowed == 0 {
         return Ok(received(Vec::new(), receive));
     }
-    let capacity = usize::try_from(step.limits.in_flight_max - partition.row.in_flight);
+    let capacity =
+        usize::try_from(allowed.min(step.limits.in_flight_max - partition.row.in_flight));
     let count = capacity
         .unwrap_or(usize::MAX)
         .min(receive.messages_max as usize);
@@ -42,6 +53,10 @@ pub(super) fn run<T: Txn>(
     } else {
         receive_standard(partition, step, count, timeout_ms)?
     };
+    if allowed < u64::MAX {
+        partition.change_credit(|it| it.delivered += deliveries.len() as u64);
+        partition.settle_credit(step.settings, step.time());
+    }
     // The receive may have removed the partition's first message, if that message had expired or
     // had to be dead-lettered. Advance the head to the first message that still exists.
     partition.advance_head(step)?;

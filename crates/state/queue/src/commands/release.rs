@@ -71,7 +71,8 @@ fn undo_in<T: Txn>(
     for delivered in &received.messages {
         let delivery = partition.delivery_row(step.txn, delivered.seq)?;
         let current = delivery.filter(|row| {
-            let can_undo = row.deadline_ms > step.now.0 || row.is_visibility_changed;
+            let is_held = row.deadline_ms > step.now.0 && !row.is_waiting;
+            let can_undo = is_held || row.is_visibility_changed;
             row.delivery_number == delivered.delivery_number && can_undo
         });
         if let Some(delivery) = current {

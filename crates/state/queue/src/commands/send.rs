@@ -2,6 +2,7 @@ use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{NewMessage, Outcome, RejectionReason, Sent, SentMessage};
 use squorum_store::{StoreError, Txn};
 use squorum_types::Timestamp;
+use squorum_types::controls::QueueLimits;
 
 use super::rejected;
 use crate::keys::{INDEXED_LANE, ORDINARY_LANE};
@@ -11,12 +12,30 @@ use crate::stored_message::MessageHead;
 
 const GROUP_ID_BYTES_MAX: usize = 128;
 
-/// Stores new messages. A FIFO queue skips any message that duplicates one sent within the
-/// deduplication window.
+/// Stores new messages, whatever the size of the queue. A FIFO queue skips any message that duplicates
+/// one sent within the deduplication window.
 pub(super) fn run<T: Txn>(
     partition: &mut Partition,
     step: &mut Step<'_, T>,
     new: &[NewMessage],
+) -> Result<Outcome, StoreError> {
+    store(partition, step, new, &QueueLimits::default())
+}
+
+/// Like [`run`], but refuses the messages that do not fit under `max-messages`.
+pub(super) fn run_within_limit<T: Txn>(
+    partition: &mut Partition,
+    step: &mut Step<'_, T>,
+    new: &[NewMessage],
+) -> Result<Outcome, StoreError> {
+    store(partition, step, new, &step.controls().limits)
+}
+
+fn store<T: Txn>(
+    partition: &mut Partition,
+    step: &mut Step<'_, T>,
+    new: &[NewMessage],
+    limits: &QueueLimits,
 ) -> Result<Outcome, StoreError> {
     if !new
         .iter()
@@ -25,9 +44,16 @@ pub(super) fn run<T: Txn>(
         return Ok(rejected(RejectionReason::Malformed));
     }
     partition.advance(step)?;
+    if limits.messages_max.is_some() {
+        partition.ask_for_space(step, new.len());
+    }
     let mut messages = Vec::with_capacity(new.len());
     for message in new {
-        messages.push(send_one(partition, step, message)?);
+        messages.push(send_one(partition, step, message, limits)?);
+    }
+    if limits.messages_max.is_some() {
+        let refused = messages.iter().filter(|it| it.is_refused).count();
+        partition.change_credit(|it| it.sends_wanted = refused as u64);
     }
     Ok(Outcome {
         kind: Some(Kind::Sent(Sent { messages })),
@@ -46,6 +72,7 @@ fn send_one<T: Txn>(
     partition: &mut Partition,
     step: &mut Step<'_, T>,
     message: &NewMessage,
+    limits: &QueueLimits,
 ) -> Result<SentMessage, StoreError> {
     let fifo = step.settings.fifo;
     let hash = message
@@ -64,6 +91,13 @@ fn send_one<T: Txn>(
         return Ok(SentMessage {
             seq: first.seq,
             duplicate_of: first.id.clone(),
+            is_refused: false,
+        });
+    }
+    if !partition.has_space(limits) {
+        return Ok(SentMessage {
+            is_refused: true,
+            ..SentMessage::default()
         });
     }
     let seq = partition.take_seq(step);
@@ -76,11 +110,7 @@ fn send_one<T: Txn>(
     } else {
         ORDINARY_LANE
     };
-    let group_id = if fifo {
-        message.group_id.clone()
-    } else {
-        String::new()
-    };
+    let group_id = if fifo { &message.group_id } else { "" }.to_owned();
     let head = MessageHead {
         sent_at,
         due,
@@ -102,7 +132,7 @@ fn send_one<T: Txn>(
     }
     Ok(SentMessage {
         seq,
-        duplicate_of: bytes::Bytes::new(),
+        ..SentMessage::default()
     })
 }
 

@@ -1,6 +1,7 @@
 //! Handles the state changes that are caused by the passage of time, such as expiring visibility
 //! timeouts. This runs before every command on a partition.
 
+use squorum_proto::queue::CauseKind;
 use squorum_store::{StoreError, Txn};
 
 use super::fair::decode_u32;
@@ -31,7 +32,7 @@ impl Partition {
         Ok(!head_lagging && !arrivals_lagging)
     }
 
-    /// Makes in-flight messages visible again once their visibility timeout has expired.
+    /// Ends the visibility timeouts and retry delays that have expired.
     fn return_due<T: Txn>(&mut self, step: &mut Step<'_, T>) -> Result<(), StoreError> {
         for _ in 0..step.limits.step_budget {
             let floor = &mut self.row.deadline_floor;
@@ -43,7 +44,12 @@ impl Partition {
                 return Ok(());
             }
             let delivery = self.required_delivery_row(step.txn, seq)?;
-            self.return_from_flight(step, seq, delivery)?;
+            match delivery.is_waiting {
+                true => self.return_from_flight(step, seq, delivery)?,
+                false => {
+                    self.fail_delivery(step, seq, delivery, (CauseKind::TimedOut, deadline_ms))?
+                }
+            }
         }
         Ok(())
     }

@@ -25,10 +25,11 @@ use crate::stored_message::MessageHead;
 /// Field numbers of `MessageEnvelope` in `queue.proto`.
 const ENVELOPE_DEAD_LETTER_SOURCE: u32 = 10;
 const ENVELOPE_ID_CHANGES: u32 = 12;
+const ENVELOPE_CAUSE: u32 = 13;
 
 impl Partition {
-    /// Stores a message transferred from another queue, and sets `dead_letter_source` in its
-    /// envelope.
+    /// Stores a message transferred from another queue, and sets `dead_letter_source` and `cause` in
+    /// its envelope.
     pub(crate) fn accept_transfer<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -39,6 +40,9 @@ impl Partition {
         let source = &message.dead_letter_source;
         let mut envelope = BytesMut::from(&message.envelope[..]);
         prost::encoding::string::encode(ENVELOPE_DEAD_LETTER_SOURCE, source, &mut envelope);
+        if let Some(cause) = &message.cause {
+            prost::encoding::bytes::encode(ENVELOPE_CAUSE, cause, &mut envelope);
+        }
         if let Some(change) = self.id_change(step, message) {
             prost::encoding::message::encode(ENVELOPE_ID_CHANGES, &change, &mut envelope);
         }

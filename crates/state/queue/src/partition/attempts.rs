@@ -9,7 +9,7 @@ use squorum_store::{StoreError, Txn};
 use squorum_types::Feature;
 use squorum_types::limits::RECEIVE_ATTEMPT_WINDOW_MS;
 
-use super::Partition;
+use super::{Partition, is_in_flight};
 use crate::keys::{ORDINARY_LANE, Table};
 use crate::rows;
 use crate::step::Step;
@@ -47,7 +47,8 @@ impl Partition {
             match self.delivery_row(step.txn, delivered.seq)? {
                 Some(row)
                     if row.delivery_number == delivered.delivery_number
-                        && row.deadline_ms == attempt.deadline_ms =>
+                        && row.deadline_ms == attempt.deadline_ms
+                        && !row.is_waiting =>
                 {
                     rows_of_deliveries.push((delivered.seq, row));
                 }
@@ -166,5 +167,5 @@ impl Partition {
 /// Returns `true` if a delivery is still in flight after its original visibility timeout has
 /// expired.
 fn is_extended(row: &DeliveryRow, delivered: &DeliveredMessage) -> bool {
-    row.delivery_number == delivered.delivery_number && row.deadline_ms > 0
+    row.delivery_number == delivered.delivery_number && is_in_flight(row)
 }

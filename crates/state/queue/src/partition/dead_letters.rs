@@ -93,6 +93,8 @@ impl Partition {
             dead_letter_source: dead_letters.source_arn.clone(),
             r#move: None,
             tenant: candidate.tenant,
+            // A message that only passes through this queue keeps its cause.
+            cause: Some(delivery.cause.clone()).filter(|cause| !cause.is_empty()),
         };
         step.push_transfer(shard, partition, message);
         self.remove_received(step, candidate.seq, delivery.clone())?;
@@ -155,7 +157,7 @@ pub(super) fn choose_target(
     (partition, shard_of(target, partition.index))
 }
 
-fn shard_of(target: &TransferTarget, index: u16) -> ShardId {
+pub(crate) fn shard_of(target: &TransferTarget, index: u16) -> ShardId {
     let queue = QueueId(target.queue);
     match target.shards.get(usize::from(index)) {
         Some(shard) => ShardId(*shard as u16),

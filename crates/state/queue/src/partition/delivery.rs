@@ -1,6 +1,6 @@
 //! Delivery logic shared by standard and FIFO queues.
 
-use squorum_proto::queue::{DeliveredMessage, DeliveryRow};
+use squorum_proto::queue::{CauseKind, DeliveredMessage, DeliveryRow};
 use squorum_store::{StoreError, Txn};
 
 use super::fifo::GroupOrder;
@@ -89,6 +89,7 @@ impl Partition {
         let was_deferred = std::mem::take(&mut delivery.is_deferred);
         let was_changed = std::mem::take(&mut delivery.is_visibility_changed);
         delivery.is_hidden_by_older_handle = false;
+        delivery.cause.clear();
         if (was_deferred || was_changed) && delivery.receive_count == 0 {
             delivery.first_received_at_ms = now;
         }
@@ -106,6 +107,7 @@ impl Partition {
         if visibility_timeout_ms == 0 {
             // With a timeout of zero, the message stays visible. The only effect of the delivery is
             // to increase its receive count.
+            step.record_end(&mut delivery, CauseKind::TimedOut, now);
             self.put_visible(step, seq, State::Visible, delivery)?;
         } else {
             let deadline_ms = now.saturating_add(visibility_timeout_ms);
@@ -123,8 +125,10 @@ impl Partition {
         Ok(delivered)
     }
 
-    /// Hides a previously received message until `deadline_ms`. The message may be either in flight
-    /// or visible.
+    /// Hides a previously received message until `deadline_ms`. The message may be in any state.
+    ///
+    /// Under `max-in-flight`, another message may have taken the place of one that has timed out, so
+    /// that one waits instead of returning to flight. So does a message that no consumer holds.
     pub(crate) fn hide_until<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -132,6 +136,10 @@ impl Partition {
         mut delivery: DeliveryRow,
         deadline_ms: u64,
     ) -> Result<(), StoreError> {
+        let has_no_place = delivery.deadline_ms == 0 || delivery.is_deferred;
+        if delivery.is_waiting || (has_no_place && step.controls().limits.in_flight_max.is_some()) {
+            return self.wait_until(step, seq, delivery, deadline_ms);
+        }
         let from = self.state_of(step, seq, &delivery);
         self.change_state(step, seq, from, in_flight(&mut delivery, deadline_ms))?;
         self.put_delivery(step, seq, &delivery);
@@ -146,7 +154,8 @@ impl Partition {
         from: State,
         mut delivery: DeliveryRow,
     ) -> Result<(), StoreError> {
-        delivery.deadline_ms = 0;
+        (delivery.deadline_ms, delivery.retry_at_ms) = (0, 0);
+        delivery.is_waiting = false;
         if !step.settings.fifo {
             let back =
                 delivery.is_deferred || delivery.receive_count >= BACK_OF_QUEUE_RECEIVE_COUNT;
@@ -177,7 +186,7 @@ impl Partition {
         rows::insert(step.txn, self.keys.delivery(seq), delivery);
     }
 
-    /// Ends a delivery and makes the in-flight message visible again.
+    /// Makes an in-flight or waiting message visible again.
     pub(crate) fn return_from_flight<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,

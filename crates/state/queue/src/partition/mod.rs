@@ -1,7 +1,7 @@
 //! A single queue partition, consisting of its messages in send order, their delivery state, and
 //! the indexes used to select the next message.
 //!
-//! Each message is in one of four states. The state is determined by the indexes and by the
+//! Each message is in one of five states. The state is determined by the indexes and by the
 //! message's delivery row, which is created on first delivery.
 //!
 //! | State | Standard queue | FIFO queue |
@@ -9,6 +9,7 @@
 //! | Fresh | In the ordinary lane, at or above the cursor | No delivery row, below the maturity watermark |
 //! | Delayed | In the delay index, or in [`scheduled_messages`] | At or above the maturity watermark |
 //! | In flight | Delivery row with a deadline, in the deadline index | Same as standard |
+//! | Waiting | Like in flight, with a flag in the delivery row (see [`failure`]) | Same as standard |
 //! | Visible again | In the ready index | Delivery row without a deadline |
 //!
 //! The [`state`] module implements the transitions between these states.
@@ -23,10 +24,12 @@
 mod advance;
 mod arrival;
 mod attempts;
+mod credit;
 mod dead_letters;
 mod deduplication;
 mod deferral;
 mod delivery;
+mod failure;
 mod fair;
 mod fifo;
 mod gaps;
@@ -58,12 +61,14 @@ use crate::step::Step;
 use crate::{Limits, rows};
 
 pub(crate) use attempts::{AttemptHash, Replay};
-pub(crate) use dead_letters::is_valid_target;
+pub use credit::{CreditNotice, read_credit_notices};
+pub(crate) use dead_letters::{is_valid_target, shard_of};
 pub(crate) use delivery::Candidate;
+pub(crate) use failure::is_in_flight;
 pub(crate) use scheduled_messages::{SCHEDULED, scheduled_due, scheduled_time};
 pub(crate) use selected::Action;
 pub(crate) use state::State;
-pub use status::{PartitionStatus, read_scheduled_message_statuses, read_status, read_statuses};
+pub use status::{PartitionStatus, read_status, read_statuses, read_wall_clock_statuses};
 
 /// The in-memory state of a partition. This includes the partition's row and the cached keys of its
 /// indexes.
@@ -113,7 +118,7 @@ impl Partition {
         limits: &Limits,
     ) -> Result<Partition, StoreError> {
         let saved: Option<PartitionRow> = rows::get(view, &shard.partition(id))?;
-        let row = saved.unwrap_or_else(|| empty_row(0, 1));
+        let row = saved.clone().unwrap_or_else(|| empty_row(0, 1));
         let window = limits.window_entries;
         Ok(Partition {
             id,
@@ -145,9 +150,9 @@ impl Partition {
     pub(crate) fn save<T: Txn>(&mut self, txn: &mut T, shard: ShardKeys) {
         self.close_bucket(txn);
         self.tenants.save(txn, self.keys);
-        if self.saved != Some(self.row) {
+        if self.saved.as_ref() != Some(&self.row) {
             rows::put(txn, shard.partition(self.id), &self.row);
-            self.saved = Some(self.row);
+            self.saved = Some(self.row.clone());
         }
     }
 
@@ -205,6 +210,7 @@ impl Partition {
         self.raise_to_floor(step.seq_floor());
         let seq = self.row.next_seq;
         self.row.next_seq += 1;
+        self.use_space();
         if step.settings.fifo {
             self.missing_deliveries.insert(seq);
         }

@@ -1,11 +1,12 @@
 //! Implements message move tasks. A task moves the messages in a dead-letter queue to other queues,
 //! where they arrive as new messages.
 
+use bytes::Bytes;
 use squorum_proto::queue::{
     Move, MoveMessages, MoveProgress, MoveRoute, TransferTarget, TransferredMessage, Unrouted,
 };
 use squorum_store::{StoreError, Txn};
-use squorum_types::Timestamp;
+use squorum_types::{Feature, Timestamp};
 
 use super::dead_letters::choose_target;
 use super::{Candidate, Partition, State};
@@ -185,6 +186,7 @@ impl Partition {
                 origin: known.source,
             }),
             tenant: *tenant,
+            cause: (Feature::Causes.is_enabled_at(step.feature_level)).then(Bytes::new),
         };
         step.push_transfer(shard, partition, message);
         Ok(sent_at)

@@ -4,10 +4,10 @@
 //! not reorder the others. A redrive takes only the head of a group, so that the group's messages
 //! reach their destination in order.
 
-use squorum_proto::queue::{ActionResult, DeliveryRow, TransferTarget};
+use squorum_proto::queue::{ActionResult, CauseKind, DeliveryRow, TransferTarget};
 use squorum_store::{StoreError, Txn};
 
-use super::{Candidate, Partition};
+use super::{Candidate, Partition, is_in_flight};
 use crate::step::Step;
 use crate::stored_message::MessageHead;
 
@@ -40,9 +40,11 @@ impl Partition {
             return Ok(ActionResult::NotFound);
         }
         let delivery = self.delivery_row(step.txn, seq)?;
-        let is_in_flight = delivery.as_ref().is_some_and(|row| row.deadline_ms > 0);
+        let is_in_flight = delivery.as_ref().is_some_and(is_in_flight);
         match (action, delivery) {
-            (Action::Release, Some(delivery)) if is_in_flight => {
+            // A release neither starts nor respects a retry delay.
+            (Action::Release, Some(mut delivery)) if delivery.deadline_ms > 0 => {
+                step.record_end(&mut delivery, CauseKind::Returned, step.now.0);
                 self.return_from_flight(step, seq, delivery)?;
             }
             (Action::Release, _) => return Ok(ActionResult::NotInFlight),

@@ -30,6 +30,8 @@ pub(crate) enum State {
     Immature,
     /// The message is in flight and is in the deadline index.
     InFlight { tenant: u32, deadline_ms: u64 },
+    /// The message is in the deadline index, but counts as delayed.
+    Waiting { deadline_ms: u64 },
 }
 
 impl State {
@@ -67,6 +69,7 @@ impl Partition {
         match delivery.deadline_ms {
             0 if step.settings.fifo => self.state_in_group(seq),
             0 => State::ready(tenant, delivery.ready_order, delivery.lane),
+            deadline_ms if delivery.is_waiting => State::Waiting { deadline_ms },
             deadline_ms => State::InFlight {
                 tenant,
                 deadline_ms,
@@ -112,6 +115,12 @@ impl Partition {
                     .remove(step.txn, self.keys, (deadline_ms, seq));
                 self.update_in_flight(step, tenant, -1)?;
             }
+            State::Waiting { deadline_ms } => {
+                self.deadlines
+                    .remove(step.txn, self.keys, (deadline_ms, seq));
+                self.row.delayed -= 1;
+                self.row.waiting -= 1;
+            }
         }
         Ok(())
     }
@@ -146,6 +155,13 @@ impl Partition {
                 self.deadlines
                     .insert(step.txn, self.keys, floor, key, Bytes::new());
                 self.update_in_flight(step, tenant, 1)?;
+            }
+            State::Waiting { deadline_ms } => {
+                let (floor, key) = (&mut self.row.deadline_floor, (deadline_ms, seq));
+                self.deadlines
+                    .insert(step.txn, self.keys, floor, key, Bytes::new());
+                self.row.delayed += 1;
+                self.row.waiting += 1;
             }
         }
         Ok(())

@@ -9,7 +9,7 @@ use super::Partition;
 use crate::Limits;
 use crate::keys::{ShardKeys, Table};
 use crate::rows;
-use crate::step::EntryTime;
+use crate::step::{EntryTime, controls_of};
 use crate::stored_message::MessageHead;
 
 /// The message counts of a partition, and the time of its next scheduled state change.
@@ -20,7 +20,7 @@ pub struct PartitionStatus {
     pub delayed: u64,
     /// Number of receives that could each be given at least one message right now. In a standard
     /// queue, this is the number of visible messages. In a FIFO queue, it is the number of groups
-    /// that have a message ready.
+    /// that have a message ready. A pause or a limit reduces it.
     pub deliverable: u64,
     /// The next time at which a timeout, delay or retention period expires. If the last log entry
     /// could not process everything that had already expired, this time is in the past.
@@ -33,6 +33,9 @@ pub struct PartitionStatus {
     pub noisy_tenants: u64,
     /// Whether all visible messages belong to noisy tenants.
     pub noisy_only: bool,
+    /// A number that changes whenever the partition has a new [notice](super::CreditNotice) for
+    /// another partition, or 0 if it has none.
+    pub credit_sequence: u64,
 }
 
 impl PartitionStatus {
@@ -46,24 +49,25 @@ impl PartitionStatus {
             visible: row.visible,
             in_flight: row.in_flight,
             delayed: row.delayed,
-            deliverable: if settings.fifo {
-                row.available_groups
-            } else {
-                row.visible
-            },
-            next_due: None,
-            oldest_sent_at: None,
-            noisy_tenants: 0,
-            noisy_only: false,
+            deliverable: deliverable_in(row, settings),
+            ..PartitionStatus::default()
         }
+    }
+}
+
+/// Returns [`PartitionStatus::deliverable`] as it would be without controls.
+pub(super) fn deliverable_in(row: &PartitionRow, settings: &QueueSettings) -> u64 {
+    match settings.fifo {
+        true => row.available_groups,
+        false => row.visible,
     }
 }
 
 impl Partition {
     /// Computes the partition's status.
     ///
-    /// As a side effect, this updates the floors of the indexes, which are part of the replicated
-    /// state. Every replica must therefore call it when applying an entry.
+    /// As a side effect, this updates the credit and the floors of the indexes, which are part of the
+    /// replicated state. Every replica must therefore call it when applying an entry.
     pub(crate) fn status<V: View>(
         &mut self,
         view: &V,
@@ -89,13 +93,18 @@ impl Partition {
         let dues = [deadline, delay, scheduled_message, expiry, arrival_expiry];
         let at_head = self.head_sent_at().filter(|_| expiry.is_some());
         let (noisy_tenants, noisy_only) = self.noisy_status(view, now.at, limits)?;
-        Ok(PartitionStatus {
+        let mut status = PartitionStatus {
             noisy_tenants,
             noisy_only,
             next_due: dues.into_iter().flatten().min(),
             oldest_sent_at: [at_head, arrival].into_iter().flatten().min(),
             ..PartitionStatus::of_row(&self.row, settings)
-        })
+        };
+        if settings.controls.is_some() || self.row.credit.is_some() {
+            self.settle_credit(settings, now);
+            self.restrict(&mut status, &controls_of(settings), now);
+        }
+        Ok(status)
     }
 
     fn next_maturity<V: View>(
@@ -118,7 +127,8 @@ impl Partition {
 ///
 /// A node normally learns a partition's status by applying a log entry that accesses the partition.
 /// Until that has happened, it uses this function instead. The stored row does not say when the
-/// next timeout expires, so we report that work is due for any partition that contains messages.
+/// next timeout expires, so we report that work is due for any partition that contains messages
+/// or has credit.
 pub fn read_status<V: View>(
     view: &V,
     shard: ShardId,
@@ -128,7 +138,8 @@ pub fn read_status<V: View>(
     let Some(row) = rows::get::<PartitionRow, _>(view, &keys.partition(partition))? else {
         return Ok(None);
     };
-    Ok(Some(stored_status(view, keys, partition.queue, &row)?))
+    let settings = stored_settings(view, keys, partition.queue)?;
+    Ok(Some(stored_status(&row, &settings)))
 }
 
 /// Reads the stored status of every non-empty partition in a shard.
@@ -136,23 +147,24 @@ pub fn read_statuses<V: View>(
     view: &V,
     shard: ShardId,
 ) -> Result<Vec<(PartitionId, PartitionStatus)>, StoreError> {
-    read_some(view, shard, |_| true)
+    read_some(view, shard, |_, _| true)
 }
 
-/// Reads the stored status of every partition that may contain scheduled messages.
-pub fn read_scheduled_message_statuses<V: View>(
+/// Reads the stored status of every partition whose timers may follow the wall clock. These are the
+/// timers of scheduled messages and of a pause.
+pub fn read_wall_clock_statuses<V: View>(
     view: &V,
     shard: ShardId,
 ) -> Result<Vec<(PartitionId, PartitionStatus)>, StoreError> {
-    read_some(view, shard, |row| {
-        (1..u64::MAX).contains(&row.schedule_floor)
+    read_some(view, shard, |row, settings| {
+        (1..u64::MAX).contains(&row.schedule_floor) || controls_of(settings).paused_until.is_some()
     })
 }
 
 fn read_some<V: View>(
     view: &V,
     shard: ShardId,
-    is_wanted: impl Fn(&PartitionRow) -> bool,
+    is_wanted: impl Fn(&PartitionRow, &QueueSettings) -> bool,
 ) -> Result<Vec<(PartitionId, PartitionStatus)>, StoreError> {
     let keys = ShardKeys::new(shard);
     let range = keys.table(Table::Partition);
@@ -164,28 +176,39 @@ fn read_some<V: View>(
             .ok_or_else(|| rows::corrupt("malformed partition key"))?;
         let row =
             PartitionRow::decode(row).map_err(|_| rows::corrupt("malformed partition row"))?;
-        if !is_wanted(&row) {
+        if !needs_tick(&row) {
             continue;
         }
-        let status = stored_status(view, keys, id.queue, &row)?;
-        if status.next_due.is_some() {
-            statuses.push((id, status));
+        let settings = stored_settings(view, keys, id.queue)?;
+        if is_wanted(&row, &settings) {
+            statuses.push((id, stored_status(&row, &settings)));
         }
     }
     Ok(statuses)
 }
 
-fn stored_status<V: View>(
+fn stored_settings<V: View>(
     view: &V,
     keys: ShardKeys,
     queue: QueueId,
-    row: &PartitionRow,
-) -> Result<PartitionStatus, StoreError> {
+) -> Result<QueueSettings, StoreError> {
     let queue = crate::queues::read(view, keys, queue)?;
-    let settings = queue.and_then(|queue| queue.settings).unwrap_or_default();
-    let status = PartitionStatus::of_row(row, &settings);
-    Ok(PartitionStatus {
-        next_due: (status.messages() > 0).then_some(Timestamp(0)),
-        ..status
-    })
+    Ok(queue.and_then(|queue| queue.settings).unwrap_or_default())
+}
+
+fn needs_tick(row: &PartitionRow) -> bool {
+    row.visible + row.in_flight + row.delayed > 0 || row.credit.is_some()
+}
+
+fn stored_status(row: &PartitionRow, settings: &QueueSettings) -> PartitionStatus {
+    let (mut status, controls) = (
+        PartitionStatus::of_row(row, settings),
+        controls_of(settings),
+    );
+    status.next_due = needs_tick(row).then_some(Timestamp(0));
+    // The tick that is due determines what the controls allow.
+    if controls.paused_until.is_some() || controls.limits.limits_deliveries() {
+        status.deliverable = 0;
+    }
+    status
 }

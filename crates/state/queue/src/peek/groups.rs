@@ -3,7 +3,6 @@
 use prost::Message;
 use squorum_proto::queue::GroupRow;
 use squorum_store::{Cursor, StoreError, View};
-use squorum_types::service::MessageState;
 use squorum_types::{PartitionId, ShardId};
 
 use super::reader::Reader;
@@ -15,7 +14,7 @@ use crate::rows::corrupt;
 pub struct PeekedGroup {
     pub group_id: String,
     pub messages: u64,
-    /// The group's first message. The group is locked while this message is in flight.
+    /// The group's first message. The group is locked while this message is in flight or waiting.
     pub head: PeekedRow,
 }
 
@@ -38,7 +37,8 @@ pub fn peek_groups<V: View>(
 ) -> Result<PeekedGroups, StoreError> {
     let mut page = PeekedGroups::default();
     let reader = Reader::open(view, shard, partition)?;
-    let Some(reader) = reader.filter(|it| !locked_only || it.row.in_flight > 0) else {
+    let Some(reader) = reader.filter(|it| !locked_only || it.row.in_flight + it.row.waiting > 0)
+    else {
         return Ok(page);
     };
     let (start, table) = (
@@ -65,7 +65,7 @@ pub fn peek_groups<V: View>(
         let head = head.ok_or_else(|| corrupt("the head of a message group is missing"))?;
         bytes += head.len();
         let head = reader.describe(reader.place_of(&key)?, head)?;
-        if !locked_only || head.state == MessageState::InFlight {
+        if !locked_only || head.locks_group() {
             page.groups.push(PeekedGroup {
                 group_id: group_id.to_owned(),
                 messages: group.count,

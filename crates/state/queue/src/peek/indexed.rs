@@ -36,6 +36,8 @@ impl<V: View> Reader<'_, V> {
         let mut seqs = Vec::with_capacity(count);
         match state {
             _ if count == 0 => {}
+            // The deadline index does not tell waiting messages from those in flight.
+            _ if row.waiting > 0 => return Ok(None),
             MessageState::InFlight => {
                 self.read_index(
                     Table::Deadline,

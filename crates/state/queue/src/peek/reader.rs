@@ -55,7 +55,9 @@ impl<'a, V: View> Reader<'a, V> {
             rows::get(self.view, &self.keys.delivery(place.seq))?
         };
         let deadline_ms = delivery.as_ref().map_or(0, |delivery| delivery.deadline_ms);
-        let (state, visible_at) = if deadline_ms > 0 {
+        let (state, visible_at) = if delivery.as_ref().is_some_and(|it| it.is_waiting) {
+            (MessageState::Delayed, Some(Timestamp(deadline_ms)))
+        } else if deadline_ms > 0 {
             (MessageState::InFlight, Some(Timestamp(deadline_ms)))
         } else if fifo && place.seq >= self.row.mature_seq {
             let mature_at = head.sent_at.plus_ms(self.settings.delay_ms);

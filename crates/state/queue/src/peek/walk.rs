@@ -126,10 +126,11 @@ impl<'a, V: View> Walk<'a, V> {
         let mature = row.mature_seq.max(head);
         let ordinary = match (self.reader.settings.fifo, self.selection.state) {
             (_, None) | (false, Some(MessageState::Visible)) => head..end,
+            (true, Some(MessageState::Delayed)) if row.waiting > 0 => head..end,
             (true, Some(MessageState::Delayed)) => mature..end,
             (true, Some(_)) => head..mature,
-            (false, Some(MessageState::InFlight)) => head..row.cursor_seq.max(head),
-            (false, Some(MessageState::Delayed)) => head..head,
+            (false, Some(MessageState::Delayed)) if row.waiting == 0 => head..head,
+            (false, Some(_)) => head..row.cursor_seq.max(head),
         };
         [
             keys.messages_in(ORDINARY_LANE, ordinary),

@@ -3,6 +3,7 @@
 //! Do not change the expected bytes, because that would break compatibility with every existing log
 //! and store. The tests give each field a different value.
 
+mod controls;
 mod entry;
 mod outcome;
 mod row;

@@ -34,6 +34,7 @@ fn change(delivery: proto::DeliveryReference, timeout_ms: u64, is_lease: bool) -
             delivery: Some(delivery),
             visibility_timeout_ms: timeout_ms,
             is_lease,
+            cause: Default::default(),
         }],
     })
 }

@@ -5,6 +5,7 @@ mod acknowledgements;
 mod bounds;
 mod campaign;
 mod clocks;
+mod controls;
 mod deduplication;
 mod defer;
 mod drain;

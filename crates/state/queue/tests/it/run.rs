@@ -194,6 +194,7 @@ impl Run {
             oldest_sent_at: partition.oldest_sent_at_ms().map(Timestamp),
             noisy_tenants: now.noisy_tenants(self.rules),
             noisy_only: now.noisy_only(self.rules),
+            credit_sequence: 0,
         };
         same(&format!("status of {id}"), &Some(expected), status)
     }

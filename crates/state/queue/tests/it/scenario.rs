@@ -3,7 +3,8 @@
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
-use squorum_queue::{CommandOutcome, Limits};
+use squorum_queue::{CommandOutcome, Limits, PartitionStatus};
+use squorum_types::PartitionId;
 
 use crate::model::Rules;
 use crate::replica::{Caches, Replica, limits};
@@ -18,6 +19,8 @@ pub(crate) struct Scenario {
     pub(crate) now_ms: u64,
     /// The offset of the wall clock from `now_ms`.
     pub(crate) wall_ahead_ms: i64,
+    /// The statuses that the last entry reported.
+    pub(crate) statuses: Vec<(PartitionId, Option<PartitionStatus>)>,
     number: u64,
     sent: u64,
 }
@@ -47,6 +50,7 @@ impl Scenario {
             replica: Replica::new(limits),
             now_ms: 1_700_000_000_000,
             wall_ahead_ms: 0,
+            statuses: Vec::new(),
             number: 0,
             sent: 0,
         };
@@ -124,6 +128,7 @@ impl Scenario {
             clock_restore: 0,
         };
         let (applied, _) = self.replica.apply([(&entry, true)]).pop().unwrap();
+        self.statuses = applied.statuses;
         applied.outcomes
     }
 

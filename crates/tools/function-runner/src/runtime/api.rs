@@ -157,12 +157,20 @@ async fn next(State((supervisor, extensions)): Supervisor) -> Response {
 async fn response(supervisor: Supervisor, Path(id): Path<String>, body: Body) -> Response {
     let outcome = match Limited::new(body, PAYLOAD_BYTES_MAX).collect().await {
         Ok(body) => match body.trailers().and_then(|it| it.get(ERROR_TRAILER)) {
-            Some(kind) if !kind.is_empty() => Outcome::Failed(describe_error(kind.as_bytes())),
+            Some(kind) if !kind.is_empty() => {
+                Outcome::Failed(describe_error(kind.as_bytes()).into())
+            }
             _ => Outcome::Returned(body.to_bytes()),
         },
         Err(error) if error.is::<LengthLimitError>() => {
             let reason = format!("the response is larger than {PAYLOAD_BYTES_MAX} bytes");
-            finish(supervisor, id, Outcome::Failed(reason), String::new()).await;
+            finish(
+                supervisor,
+                id,
+                Outcome::Failed(reason.into()),
+                String::new(),
+            )
+            .await;
             let message =
                 format!("Exceeded maximum allowed payload size ({PAYLOAD_BYTES_MAX} bytes).");
             return rejection(
@@ -171,7 +179,7 @@ async fn response(supervisor: Supervisor, Path(id): Path<String>, body: Body) ->
                 &message,
             );
         }
-        Err(error) => Outcome::Failed(format!("the response is incomplete: {error}")),
+        Err(error) => Outcome::Failed(format!("the response is incomplete: {error}").into()),
     };
     finish(supervisor, id, outcome, String::new()).await
 }
@@ -181,7 +189,7 @@ async fn error(supervisor: Supervisor, Path(id): Path<String>, body: Body) -> Re
     finish(
         supervisor,
         id,
-        Outcome::Failed(describe_error(&body)),
+        Outcome::Failed(describe_error(&body).into()),
         stack_trace(&body),
     )
     .await

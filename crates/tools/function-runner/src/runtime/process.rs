@@ -150,7 +150,7 @@ impl Process {
             Err(reason) => {
                 // The handler must be gone before another process can receive its messages.
                 self.stop().await;
-                (Outcome::Failed(reason.clone()), Err(reason))
+                (Outcome::Failed(reason.clone().into()), Err(reason))
             }
         };
         self.is_busy = false;
@@ -184,7 +184,7 @@ impl Process {
                 Request::Next(waiter) => {
                     self.waiter = Some(waiter);
                     let reason = "the runtime asked for the next event without responding";
-                    return Ok(Outcome::Failed(reason.to_owned()));
+                    return Ok(Outcome::Failed(reason.to_owned().into()));
                 }
             }
         }

@@ -77,7 +77,12 @@ impl Queue {
     }
 
     /// Calls a batch action, and returns the result of each entry.
-    async fn call_batch(&self, action: &str, mut entries: Vec<Value>) -> EntryResults {
+    async fn call_batch(
+        &self,
+        action: &str,
+        mut entries: Vec<Value>,
+        error: Option<&str>,
+    ) -> EntryResults {
         for (index, entry) in entries.iter_mut().enumerate() {
             entry["Id"] = index.to_string().into();
         }
@@ -85,7 +90,7 @@ impl Queue {
         let input = json!({"QueueUrl": self.url, "Entries": entries});
         let output: Value = self
             .client
-            .sqs(action, &input)
+            .sqs_reporting(action, &input, error)
             .await
             .map_err(service_error)?;
         for list in ["Successful", "Failed"] {
@@ -101,8 +106,10 @@ impl Queue {
 
     async fn change_visibility(&self, entries: Vec<ChangeVisibilityEntry>) -> EntryResults {
         let entry = |it: ChangeVisibilityEntry| json!({"ReceiptHandle": it.handle, "VisibilityTimeout": it.visibility_timeout_seconds});
+        // The entries of one request come from the same invocation.
+        let error = entries.first().and_then(|it| it.error.clone());
         let entries = entries.into_iter().map(entry).collect();
-        self.call_batch("ChangeMessageVisibilityBatch", entries)
+        self.call_batch("ChangeMessageVisibilityBatch", entries, error.as_deref())
             .await
     }
 
@@ -129,6 +136,7 @@ impl Queue {
                 false => handle.clone(),
             },
             visibility_timeout_seconds: duration.as_secs() as u32,
+            error: None,
         };
         self.change_visibility(handles.iter().map(entry).collect())
             .await
@@ -281,7 +289,9 @@ impl Source for QueueSource {
             .iter()
             .map(|handle| json!({"ReceiptHandle": handle}))
             .collect();
-        self.queue.call_batch("DeleteMessageBatch", entries).await
+        self.queue
+            .call_batch("DeleteMessageBatch", entries, None)
+            .await
     }
 
     async fn change_visibility(&self, entries: Vec<ChangeVisibilityEntry>) -> EntryResults {

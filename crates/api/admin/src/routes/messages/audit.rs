@@ -4,6 +4,7 @@ use axum::extract::Query;
 use axum::response::Response;
 use http::Uri;
 use serde_json::{Map, Value, json};
+use squorum_admin_api::causes::CausesPage;
 use squorum_admin_api::groups::GroupsPage;
 use squorum_admin_api::message_actions::MessageResults;
 use squorum_admin_api::messages::MessagesPage;
@@ -35,6 +36,11 @@ pub(in crate::routes) fn search(uri: &Uri, _body: &[u8]) -> Option<Value> {
 pub(super) fn messages_response(page: &MessagesPage) -> Response {
     let ids = Vec::from_iter(page.messages.iter().map(|it| &it.message_id));
     audited(json(page), json!({"count": ids.len(), "messageIds": ids}))
+}
+
+pub(super) fn causes_response(page: &CausesPage) -> Response {
+    let ids = Vec::from_iter(page.causes.iter().map(|it| &it.id));
+    audited(json(page), json!({"count": page.scanned, "causeIds": ids}))
 }
 
 pub(super) fn groups_response(page: &GroupsPage) -> Response {

@@ -9,6 +9,8 @@ use squorum_aws::hex;
 use squorum_types::message_attributes::{CodecError, Value, stored_attributes};
 use squorum_types::service::{MessageState, PeekedMessage};
 
+use super::causes::to_cause;
+
 /// Converts a message. The caller sets `position`, which depends on the queue.
 pub(super) fn to_message(message: &PeekedMessage) -> Result<Message, CodecError> {
     let body = std::str::from_utf8(&message.body).ok().map(str::to_owned);
@@ -41,6 +43,7 @@ pub(super) fn to_message(message: &PeekedMessage) -> Result<Message, CodecError>
             MessageState::Delayed => messages::MessageState::Delayed,
         }),
         position: None,
+        cause: to_cause(message),
     })
 }
 
@@ -108,6 +111,8 @@ pub(super) mod tests {
             deduplication_id: String::new(),
             trace_header: String::new(),
             dead_letter_source: "arn".to_owned(),
+            cause: None,
+            subscription: None,
         }
     }
 

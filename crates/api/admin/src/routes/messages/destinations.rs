@@ -1,20 +1,25 @@
 //! Finds and authorizes the queue to which each redriven message goes.
 
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use axum::http::StatusCode;
 use squorum_admin_api::message_actions::MessageOutcome;
-use squorum_management::ManagedNode;
-use squorum_management::MessageAddress;
+use squorum_aws::authorize_redelivery;
+use squorum_management::{DeadLetterSource, ManagedNode, MessageAddress};
 use squorum_pipeline::{AccessError, Call};
-use squorum_types::QueueArn;
+use squorum_proto::topic::Subscription;
+use squorum_topics::{SubscriptionArn, delivery_queue};
 use squorum_types::service::{Authorized, QueueInfo, ServiceError};
+use squorum_types::{Feature, QueueArn};
 
 use super::actions::ActionError;
 use super::outcomes::Explained;
+use super::subscriptions::find_subscriptions;
 use super::{RequestError, invalid};
+
+const UPGRADE_FIRST: &str = "A dead letter cannot return to its subscription until the cluster \
+    upgrade is complete. Upgrade all nodes, then run `squorum upgrade finish`.";
 
 /// The queue to which a message goes, or the reason that the message stays where it is.
 pub(super) type Destination = Result<Authorized<Arc<QueueInfo>>, Explained>;
@@ -37,10 +42,10 @@ impl Destinations<'_> {
         let missing = || format!("the destination {arn} does not exist");
         let queue = self.find(&arn).await?;
         let queue = queue.ok_or_else(|| RequestError::Other(StatusCode::NOT_FOUND, missing()))?;
-        Ok(self.admit(queue)?)
+        Ok(self.admit(queue).await?)
     }
 
-    /// Returns the queue from which each message was dead-lettered.
+    /// Returns the queue from which each message was dead-lettered, or the queue of its subscription.
     pub(super) async fn original(
         &self,
         messages: &[MessageAddress],
@@ -50,36 +55,65 @@ impl Destinations<'_> {
             .inspector
             .dead_letter_sources_of(self.source, messages);
         let sources = sources.await.map_err(RequestError::from)?;
-        let mut by_arn = BTreeMap::new();
-        for arn in sources.values().flatten() {
-            if let Entry::Vacant(entry) = by_arn.entry(arn.to_string()) {
-                entry.insert(self.source_queue(arn).await?);
-            }
+        let distinct = BTreeSet::from_iter(sources.values().flatten());
+        let subscriptions = find_subscriptions(self.node, self.source, distinct.clone());
+        let subscriptions = subscriptions.await.map_err(RequestError::from)?;
+        let mut by_source = BTreeMap::new();
+        for source in distinct {
+            let destination = match source {
+                DeadLetterSource::Queue(arn) => self.source_queue(arn).await,
+                DeadLetterSource::Subscription(id) => self.subscriber(subscriptions.get(id)).await,
+            };
+            let destination = match destination {
+                Err(ActionError::Access(AccessError::Denied(denial))) => {
+                    Err(Explained::new(MessageOutcome::Denied, format!("{denial}.")))
+                }
+                destination => destination?,
+            };
+            by_source.insert(source, destination);
         }
         let destination = |message| match sources.get(message) {
             None => Err(Explained::not_found()),
-            Some(None) => Err(Explained::new(
-                MessageOutcome::NoDestination,
-                "The message was not dead-lettered from a queue. Specify a destination.",
-            )),
-            Some(Some(arn)) => by_arn[&arn.to_string()].clone(),
+            Some(None) => nowhere("The message was not dead-lettered from a queue"),
+            Some(Some(source)) => by_source[source].clone(),
         };
         Ok(messages.iter().map(destination).collect())
+    }
+
+    /// Returns the queue through which a subscription, and no other, receives a notification.
+    async fn subscriber(&self, found: Option<&Subscription>) -> Result<Destination, ActionError> {
+        let arn = found.and_then(|it| SubscriptionArn::parse(&it.arn));
+        let Some((subscription, arn)) = found.zip(arn) else {
+            return Ok(nowhere(
+                "The message is not a dead letter of a confirmed subscription that still exists",
+            ));
+        };
+        if !Feature::Causes.is_enabled_at(self.call.backend.feature_level()) {
+            return Ok(Err(Explained::new(
+                MessageOutcome::NoDestination,
+                UPGRADE_FIRST,
+            )));
+        }
+        let subscribed = QueueArn::parse(&subscription.endpoint);
+        let target = subscribed
+            .clone()
+            .unwrap_or_else(|| delivery_queue::arn(&arn));
+        let is_same_type = target.name.is_fifo() == self.source.attributes.is_fifo();
+        let Some(queue) = self.find(&target).await?.filter(|_| is_same_type) else {
+            let reason =
+                format!("The queue of the subscription {arn} does not exist or has another type");
+            return Ok(nowhere(&reason));
+        };
+        authorize_redelivery(self.call, &arn.topic, subscribed.map(|_| &*queue))?;
+        Ok(self.check_space(queue).await)
     }
 
     async fn source_queue(&self, arn: &QueueArn) -> Result<Destination, ActionError> {
         let queue = self.find(arn).await?;
         let Some(queue) = queue.filter(|_| self.mismatch(arn).is_none()) else {
-            let reason = format!("The source queue {arn} no longer exists. Specify a destination.");
-            return Ok(Err(Explained::new(MessageOutcome::NoDestination, reason)));
+            return Ok(nowhere(&format!("The source queue {arn} no longer exists")));
         };
-        match self.admit(queue) {
-            Err(AccessError::Denied(denial)) => Ok(Err(Explained::new(
-                MessageOutcome::Denied,
-                format!("{denial}."),
-            ))),
-            admitted => Ok(admitted?),
-        }
+        Ok(self.admit(queue).await?)
     }
 
     /// Returns the reason that a queue cannot be the destination, if there is one.
@@ -114,18 +148,27 @@ impl Destinations<'_> {
         }
     }
 
-    /// Checks that the caller may send to a queue, and that the queue's account has space.
-    fn admit(&self, queue: Arc<QueueInfo>) -> Result<Destination, AccessError> {
+    /// Checks that the caller may send to a queue, and that the queue has space.
+    async fn admit(&self, queue: Arc<QueueInfo>) -> Result<Destination, AccessError> {
         self.call
             .authorize("sqs:SendMessage", &self.call.queue(&queue)?.into())?;
-        if !self
-            .node
-            .inspector
-            .has_quota_for_redrive(self.source, &queue)
-        {
-            let reason = format!("Account {} has reached its storage quota.", queue.account);
-            return Ok(Err(Explained::new(MessageOutcome::Retry, reason)));
-        }
-        Ok(Ok(Authorized::new(queue)))
+        Ok(self.check_space(queue).await)
     }
+
+    async fn check_space(&self, queue: Arc<QueueInfo>) -> Destination {
+        let inspector = &self.node.inspector;
+        let reason = if !inspector.has_quota_for_redrive(self.source, &queue) {
+            format!("Account {} has reached its storage quota.", queue.account)
+        } else if self.node.gateway().space_in(&queue).await == Some(0) {
+            format!("The queue {} has reached its max-messages.", queue.name)
+        } else {
+            return Ok(Authorized::new(queue));
+        };
+        Err(Explained::new(MessageOutcome::Retry, reason))
+    }
+}
+
+fn nowhere(reason: &str) -> Destination {
+    let reason = format!("{reason}. Specify a destination.");
+    Err(Explained::new(MessageOutcome::NoDestination, reason))
 }

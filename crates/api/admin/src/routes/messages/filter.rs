@@ -1,14 +1,18 @@
-//! Filters peeked messages by body and attributes.
+//! Filters peeked messages by body, cause and attributes.
 
 use memchr::memmem;
 use squorum_admin_api::messages::Message;
 use squorum_types::service::PeekedMessage;
+
+use super::causes::group_id;
 
 /// A set of conditions, all of which a message must satisfy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Filter {
     /// Text that must occur in the body.
     pub(super) body: Option<String>,
+    /// The ID of a group of dead letters.
+    pub(super) cause: Option<String>,
     /// Names and exact values of message attributes or system attributes. Binary values are
     /// compared in base64.
     pub(super) attributes: Vec<(String, String)>,
@@ -21,6 +25,12 @@ impl Filter {
     pub(super) fn matches_body(&self, message: &PeekedMessage) -> bool {
         let wanted = self.body.as_ref();
         wanted.is_none_or(|text| memmem::find(&message.body, text.as_bytes()).is_some())
+    }
+
+    pub(super) fn matches_cause(&self, message: &PeekedMessage) -> bool {
+        self.cause
+            .as_ref()
+            .is_none_or(|id| *id == group_id(message))
     }
 
     pub(super) fn matches_attributes(&self, converted: &Message) -> bool {
@@ -51,6 +61,7 @@ mod tests {
             attributes: attributes
                 .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
                 .collect(),
+            cause: None,
         };
         let message = message(b"order 17 for Ms H\xc3\xa4u\xc3\x9fer");
         let converted = to_message(&message).unwrap();

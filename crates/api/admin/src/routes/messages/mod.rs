@@ -3,6 +3,7 @@
 
 mod actions;
 mod audit;
+mod causes;
 mod convert;
 mod destinations;
 mod filter;
@@ -11,6 +12,7 @@ mod outcomes;
 mod page;
 mod position;
 mod request;
+mod subscriptions;
 mod token;
 
 use std::sync::Arc;
@@ -47,6 +49,25 @@ pub(super) async fn messages(
     };
     page.await.map_or_else(RequestError::into_response, |page| {
         audit::messages_response(&page)
+    })
+}
+
+pub(super) async fn causes(
+    State(state): State<AdminState>,
+    Extension(target): Extension<Authorized<Target>>,
+    Query(parameters): Query<Vec<(String, String)>>,
+) -> Response {
+    let page = async {
+        let mut names = parameters.iter().map(|(name, _)| name.as_str());
+        if let Some(name) = names.find(|it| !["region", "token", "time_limit_ms"].contains(it)) {
+            return Err(RequestError::Invalid(format!("unknown parameter {name}")));
+        }
+        let request = PeekRequest::parse(parameters).map_err(RequestError::Invalid)?;
+        let (queue, running) = (queue_of(&target)?, running(&state)?);
+        causes::read(&running.node, queue, &request).await
+    };
+    page.await.map_or_else(RequestError::into_response, |page| {
+        audit::causes_response(&page)
     })
 }
 

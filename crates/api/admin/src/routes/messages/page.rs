@@ -8,11 +8,10 @@ use squorum_types::service::{
 };
 use tokio::time::Instant;
 
+use super::RequestError;
 use super::convert::to_message;
 use super::position::Position;
 use super::request::PeekRequest;
-use super::token::Token;
-use super::{RequestError, invalid};
 
 /// Limits on the work done for one page. When any of them or the request's time limit is reached,
 /// the handler returns the messages found so far and a token for the next page.
@@ -26,15 +25,7 @@ pub(super) async fn read(
     request: &PeekRequest,
 ) -> Result<MessagesPage, RequestError> {
     let (state, id) = (request.state, request.id);
-    let mut position = match request.token {
-        None => PeekPosition::default(),
-        Some(token) if token.queue == queue.id && token.state == state => token.position,
-        Some(_) => {
-            return Err(invalid(
-                "the token was issued for a different queue or message state",
-            ));
-        }
-    };
+    let mut position = request.start(queue)?;
     let mut builder = PageBuilder {
         request,
         queue,
@@ -65,15 +56,7 @@ pub(super) async fn read(
             break Some(next);
         }
     };
-    builder.page.next_token = next.map(|position| {
-        let queue = queue.id;
-        Token {
-            queue,
-            state,
-            position,
-        }
-        .encode()
-    });
+    builder.page.next_token = next.map(|position| request.token_for(queue, position));
     Ok(builder.page)
 }
 
@@ -140,7 +123,7 @@ impl PageBuilder<'_> {
 
     fn add_if_matching(&mut self, message: &PeekedMessage) -> Result<bool, ServiceError> {
         let filter = &self.request.filter;
-        if !filter.matches_body(message) {
+        if !filter.matches_body(message) || !filter.matches_cause(message) {
             return Ok(false);
         }
         let mut converted = to_message(message).map_err(|error| ServiceError::Internal {

@@ -3,11 +3,13 @@
 use std::time::Duration;
 
 use squorum_admin_api::messages::{LIMIT, LIMIT_DEFAULT, TIME_LIMIT_MS};
-use squorum_types::service::MessageState;
+use squorum_types::service::{MessageState, PeekPosition, QueueInfo};
 use squorum_types::{MessageId, Region};
 
+use super::causes::is_group_id;
 use super::filter::Filter;
 use super::token::Token;
+use super::{RequestError, invalid};
 
 #[derive(Debug)]
 pub(super) struct PeekRequest {
@@ -39,6 +41,29 @@ impl PeekRequest {
         Ok(request)
     }
 
+    /// Returns the position at which the page starts.
+    pub(super) fn start(&self, queue: &QueueInfo) -> Result<PeekPosition, RequestError> {
+        match self.token {
+            None => Ok(PeekPosition::default()),
+            Some(token) if token.queue == queue.id && token.state == self.state => {
+                Ok(token.position)
+            }
+            Some(_) => Err(invalid(
+                "the token was issued for a different queue or message state",
+            )),
+        }
+    }
+
+    /// Returns the token of the page that starts at `position`.
+    pub(super) fn token_for(&self, queue: &QueueInfo, position: PeekPosition) -> String {
+        let token = Token {
+            queue: queue.id,
+            state: self.state,
+            position,
+        };
+        token.encode()
+    }
+
     fn set(&mut self, parameter: &str, value: String) -> Result<(), String> {
         match parameter {
             "state" => {
@@ -65,6 +90,10 @@ impl PeekRequest {
             "token" => self.token = Some(Token::decode(&value).ok_or("invalid pagination token")?),
             "region" => {
                 Region::parse(&value).ok_or("invalid region name")?;
+            }
+            "cause" if is_group_id(&value) => self.filter.cause = Some(value),
+            "cause" => {
+                return Err("cause must be an ID that `squorum queue causes` lists".to_owned());
             }
             "body" => self.filter.body = Some(value),
             _ => match parameter.strip_prefix("attribute.") {
@@ -120,6 +149,7 @@ mod tests {
             Filter {
                 body: Some("a b".to_owned()),
                 attributes: attributes.to_vec(),
+                cause: None,
             }
         );
         for invalid in [

@@ -10,9 +10,7 @@ use squorum_admin_api::queues::{QueueLinks, QueueSubscription};
 use squorum_management::ManagedNode;
 use squorum_management::QueuesOverview;
 use squorum_management::monitor::Freshness;
-use squorum_proto::topic::Subscription;
 use squorum_records::Records;
-use squorum_records::TypedRecords;
 use squorum_topics::{SubscriptionArn, records};
 use squorum_types::QueueArn;
 use squorum_types::service::{Authorized, QueueInfo};
@@ -25,7 +23,6 @@ use crate::routes::{Target, functions};
 use crate::state::AdminState;
 
 const LINKS_MAX: usize = 1_000;
-const PAGE_LENGTH: usize = 100;
 
 pub(crate) async fn links(
     State(state): State<AdminState>,
@@ -54,7 +51,12 @@ async fn collect(
         .iter()
         .filter(|it| target_of(&it.queue) == Some(&arn));
     let sources = sources.take(LINKS_MAX).map(|it| it.queue.arn().to_string());
+    let failing = overview.subscribers.dead_letter_queues.iter();
+    let failing = failing
+        .filter(|(_, target)| **target == arn)
+        .take(LINKS_MAX);
     Ok(QueueLinks {
+        dead_letter_subscriptions: failing.filter_map(|(it, _)| link(it)).collect(),
         dead_letter_queue: target_of(queue).map(ToString::to_string),
         dead_letter_sources: sources.collect(),
         subscriptions: subscriptions(&**node.gateway(), &arn.to_string()).await?,
@@ -75,23 +77,22 @@ async fn subscriptions(
     store: &dyn Records,
     queue: &str,
 ) -> Result<Vec<QueueSubscription>, Unavailable> {
-    let (mut found, mut after, all) = (Vec::new(), None, records::subscription(""));
-    while found.len() < LINKS_MAX {
-        let page = store.list::<Subscription>(&all, after.as_ref(), PAGE_LENGTH)?;
-        let Some(last) = page.last() else { break };
-        after = Some(records::subscription(&last.value.arn));
-        let own = page
-            .into_iter()
-            .map(|record| record.value)
-            .filter(|it| it.endpoint == queue);
-        found.extend(own.filter_map(|it| {
-            let topic = SubscriptionArn::parse(&it.arn)?.topic.to_string();
-            Some(QueueSubscription { arn: it.arn, topic })
-        }));
-        tokio::task::yield_now().await;
+    let mut found = Vec::new();
+    for subscription in records::all_subscriptions(store) {
+        let subscription = subscription?;
+        if subscription.endpoint == queue && found.len() < LINKS_MAX {
+            found.extend(link(&subscription.arn));
+        }
+        tokio::task::consume_budget().await;
     }
-    found.truncate(LINKS_MAX);
     Ok(found)
+}
+
+fn link(subscription: &str) -> Option<QueueSubscription> {
+    Some(QueueSubscription {
+        arn: subscription.to_owned(),
+        topic: SubscriptionArn::parse(subscription)?.topic.to_string(),
+    })
 }
 
 async fn mappings(

@@ -15,7 +15,7 @@ use squorum_types::service::Authorized;
 
 use super::summary::to_summary;
 use super::{overview, starting};
-use crate::diagnosis::kind_of;
+use crate::diagnosis::rank_of;
 use crate::routes::response::{json, rejection};
 use crate::routes::{Target, history};
 use crate::state::AdminState;
@@ -31,6 +31,7 @@ pub(crate) struct Parameters {
     limit: Option<usize>,
     offset: usize,
     search: String,
+    tag: Option<String>,
     problems: bool,
     trends: bool,
     account: Option<String>,
@@ -53,9 +54,16 @@ pub(crate) async fn list(
         Freshness::Current
     };
     let overview = overview(&state, freshness).await?;
-    let visible = target.visible_queues.as_ref();
+    let tagged = match parameters.tag.clone() {
+        Some(tag) => Some(running.node.monitor.queues_with_tag(tag).await),
+        None => None,
+    };
+    let tagged = tagged.transpose();
+    let tagged =
+        tagged.map_err(|it| rejection(StatusCode::SERVICE_UNAVAILABLE, &it.to_string()))?;
+    let subsets = target.visible_queues.iter().chain(&tagged);
     let mut selected = Vec::from_iter(overview.queues.iter().filter(|it| {
-        parameters.matches(it) && visible.is_none_or(|ids| ids.contains(&it.queue.id))
+        parameters.matches(it) && subsets.clone().all(|ids| ids.contains(&it.queue.id))
     }));
     let (totals, problem_count) = totals(&selected);
     sort(&mut selected, order);
@@ -142,7 +150,7 @@ fn sort(queues: &mut [&QueueOverview], order: Order) {
     let age = |queue: &QueueOverview| Reverse(queue.messages.oldest_age.map(|age| age.as_secs()));
     match order {
         Order::Problem => queues.sort_by_cached_key(|queue| {
-            let worst = queue.problems.first().map(|it| kind_of(&it.problem));
+            let worst = queue.problems.first().map(|it| rank_of(&it.problem));
             (worst.is_none(), worst, age(queue))
         }),
         Order::Age => queues.sort_by_cached_key(|queue| age(queue)),

@@ -47,6 +47,7 @@ pub(crate) async fn show(
     // The overview of a large cluster may be a few seconds old, but one queue is cheap to count.
     let (messages, uncounted) = running.node.gateway().messages_of(&queue).await;
     let current = QueueOverview {
+        queue,
         messages,
         ..found.clone()
     };

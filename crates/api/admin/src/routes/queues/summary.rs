@@ -1,9 +1,12 @@
 //! Builds the queue summaries that the API returns.
 
+use std::collections::BTreeMap;
+
 use squorum_admin_api::queues::{Activity, LastRequest, QueueSummary};
 use squorum_management::QueueOverview;
 use squorum_node::RecentCalls;
 use squorum_types::Timestamp;
+use squorum_types::controls::{Control, Controls};
 
 use crate::diagnosis::{explain, kind_of, reported};
 
@@ -31,8 +34,16 @@ pub(super) fn to_summary(overview: &QueueOverview, now: Timestamp) -> QueueSumma
         dead_letters_last_hour: traffic.dead_letters_last_hour,
         dead_letter_queue: policy.map(|policy| policy.target.name.to_string()),
         is_dead_letter_queue: overview.is_dead_letter_queue,
+        controls: in_effect(&queue.controls, now),
         trend: None,
     }
+}
+
+fn in_effect(controls: &Controls, now: Timestamp) -> BTreeMap<String, String> {
+    let all = Control::ALL.into_iter();
+    all.filter(|it| *it != Control::Paused || controls.is_paused_at(now))
+        .filter_map(|it| Some((it.name().to_owned(), controls.text(it)?)))
+        .collect()
 }
 
 fn to_activity(calls: &RecentCalls) -> Activity {

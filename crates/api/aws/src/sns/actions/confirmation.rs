@@ -162,6 +162,7 @@ pub(super) async fn send_token(
             queue,
             subscription: SubscriptionId::default(),
             is_raw: true,
+            cause: None,
         }],
     }];
     let publish = context.target.as_ref().map(|_| Publish {

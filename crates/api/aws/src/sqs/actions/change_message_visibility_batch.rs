@@ -33,8 +33,9 @@ pub(super) async fn handle(
     let mut result = ChangeMessageVisibilityBatchResult::default();
     let mut ids = Vec::with_capacity(entries.len());
     let mut changes = Vec::with_capacity(entries.len());
+    let error = context.reported_error();
     for entry in entries {
-        match check(&entry) {
+        match check(&entry, error.clone()) {
             Ok(change) => {
                 ids.push(entry.id);
                 changes.push(change);
@@ -69,6 +70,7 @@ pub(super) async fn handle(
 
 fn check(
     entry: &ChangeMessageVisibilityBatchRequestEntry<'_>,
+    error: Option<String>,
 ) -> Result<ChangeVisibilityEntry, ApiError> {
     let seconds = check_new_visibility(entry.visibility_timeout)?;
     let visibility_timeout_seconds = seconds.ok_or(ApiError::MissingEntryParameter {
@@ -78,5 +80,6 @@ fn check(
     Ok(ChangeVisibilityEntry {
         handle,
         visibility_timeout_seconds,
+        error,
     })
 }

@@ -29,6 +29,7 @@ pub(super) async fn handle(
             .authorize_redrive(Source::New(&create), &redrive.target)
             .await?;
     }
+    context.check_initial_controls(&mut create).await?;
     let policy = create.attributes.policy.as_deref();
     context.check_tag_case(&create.tags, None)?;
     let new = NewResource::Queue(&create.name);

@@ -10,8 +10,9 @@ pub(super) async fn handle(
     queue: &Queue,
 ) -> Result<Response, ApiError> {
     let tags = request.tags.unwrap_or_default();
-    let tags = validation::check_tags(&queue.name, &tags)?;
+    let mut tags = validation::check_tags(&queue.name, &tags)?;
     context.check_tag_case(&tags, Some(queue))?;
+    context.check_new_controls(queue, &mut tags).await?;
     let tagged = context.service.tag_queue(context.caller, queue, tags);
     tagged.await?;
     Ok(Response::empty())

@@ -11,6 +11,7 @@ pub(super) async fn handle(
 ) -> Result<Response, ApiError> {
     let keys = request.tag_keys.unwrap_or_default();
     let keys = validation::check_tag_keys(&keys)?;
+    context.check_removed_controls(queue, &keys).await?;
     let untagged = context.service.untag_queue(context.caller, queue, keys);
     untagged.await?;
     Ok(Response::empty())

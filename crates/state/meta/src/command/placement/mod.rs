@@ -102,6 +102,7 @@ impl PlacementChange {
             return Ok(result.map_or_else(Outcome::PlacementRejected, |()| Outcome::Done));
         }
         let mut membership = before.clone();
+        let is_recovery = matches!(self, PlacementChange::Recover(_));
         if let Err(rejection) = self.change(&mut membership, cluster.shard_count) {
             return Ok(Outcome::PlacementRejected(rejection));
         }
@@ -113,6 +114,9 @@ impl PlacementChange {
         }
         if membership != before {
             context.put_membership(membership);
+        }
+        if is_recovery {
+            super::controls::start_epochs(context, cluster)?;
         }
         Ok(Outcome::Done)
     }

@@ -29,7 +29,9 @@ impl SetPartitions {
         membership: &ClusterMembership,
     ) -> Result<Result<(), PlacementRejection>, StoreError> {
         let record = context.live_queue(self.queue)?;
-        let record = record.filter(|it| it.info.partition_count == self.known_count);
+        // The ledger of a limited queue has one account for each partition.
+        let record = record
+            .filter(|it| it.info.partition_count == self.known_count && !it.info.is_confined());
         let Some(mut record) = record else {
             return Ok(Err(PlacementRejection::Outdated));
         };

@@ -10,7 +10,7 @@ use squorum_types::{FEATURE_LEVEL, Feature, restored_version};
 
 use crate::cluster::Cluster;
 use crate::command::context::{Context, State};
-use crate::command::{bootstrap, redrive};
+use crate::command::{bootstrap, controls, redrive};
 use crate::restore_state::RestoreState;
 use crate::work::WorkKind;
 use crate::{keys, read, rows};
@@ -66,6 +66,7 @@ pub(super) fn run<V: View>(
     if !source.feature_level.has(Feature::RedriveAllowPolicy) {
         redrive::apply_all_allow_policies(context, &cluster)?;
     }
+    controls::start_epochs(context, &cluster)?;
     bootstrap::put_cluster(context, cluster);
     context.applied.records_changed = true;
     Ok(true)

@@ -68,6 +68,8 @@ impl Scenario {
                 modified_at: Timestamp(0),
                 extra_active_partitions: 0,
                 shards: Vec::new(),
+                controls: Default::default(),
+                limits_epoch: 0,
             },
         }
     }

@@ -94,7 +94,8 @@ impl WidthTracker {
         reported.for_each(|queue| self.track(*queue));
         let mut changes = Vec::new();
         self.queues.retain(|id, history| {
-            let Some(queue) = find(*id).filter(|queue| !queue.attributes.is_fifo()) else {
+            let Some(queue) = find(*id).filter(|it| !it.attributes.is_fifo() && !it.is_confined())
+            else {
                 return false;
             };
             let partitions = queue.partitions(load.observed.initial_shard_count);

@@ -251,6 +251,7 @@ impl Generator {
                 delivery: Some(handle.reference),
                 visibility_timeout_ms: visibility_timeout_ms(&mut self.random),
                 is_lease: self.random.once_in(3),
+                cause: Default::default(),
             })
             .collect();
         let partition = Some(partition);

@@ -49,6 +49,7 @@ pub(super) fn transferred_message() -> proto::TransferredMessage {
             origin: PARTITION,
         }),
         tenant: 0,
+        cause: None,
     }
 }
 
@@ -108,6 +109,8 @@ fn queue_commands() {
         delay_ms: 900,
         retention_ms: 60_000,
         dead_letters: Some(dead_letters()),
+        controls: None,
+        layout: None,
     };
     let configure = proto::Configure {
         queue: 300,
@@ -214,6 +217,7 @@ fn delivery_commands() {
             delivery: Some(delivery(1)),
             visibility_timeout_ms: 5_000,
             is_lease: false,
+            cause: Default::default(),
         }],
     };
     check_command(
@@ -240,6 +244,7 @@ fn envelope() {
         dead_letter_source: "source".to_owned(),
         addressee: None,
         id_changes: Vec::new(),
+        cause: Default::default(),
     };
     check(
         "MessageEnvelope",

@@ -51,10 +51,12 @@ fn outcomes() {
         proto::SentMessage {
             seq: 300,
             duplicate_of: sixteen(0xaa),
+            is_refused: false,
         },
         proto::SentMessage {
             seq: 301,
             duplicate_of: bytes::Bytes::new(),
+            is_refused: false,
         },
     ];
     check_outcome(

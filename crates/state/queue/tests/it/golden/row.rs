@@ -54,6 +54,8 @@ fn queues_and_partitions() {
             delay_ms: 900,
             retention_ms: 60_000,
             dead_letters: Some(dead_letters()),
+            controls: None,
+            layout: None,
         }),
         purge_id: 6,
         dropped: true,
@@ -89,6 +91,9 @@ fn queues_and_partitions() {
         flight: None,
         last_back_order: 23,
         schedule_floor: 0,
+        credit: None,
+        ledger: None,
+        waiting: 0,
     };
     check(
         "PartitionRow",
@@ -126,6 +131,9 @@ fn deliveries_and_records() {
         is_deferred: false,
         is_visibility_changed: false,
         is_hidden_by_older_handle: false,
+        cause: Default::default(),
+        is_waiting: false,
+        retry_at_ms: 0,
     };
     check(
         "DeliveryRow",

@@ -33,6 +33,8 @@ fn configure(queue: u64, fifo: bool) -> Operation {
         delay_ms: 0,
         retention_ms: 60_000,
         dead_letters: None,
+        controls: None,
+        layout: None,
     });
     Operation::Configure(proto::Configure {
         queue,
@@ -83,6 +85,7 @@ fn change(partition: proto::Partition, seq: u64, delivery_number: u64) -> Operat
             }),
             visibility_timeout_ms: 5_000,
             is_lease: false,
+            cause: Default::default(),
         }],
     })
 }

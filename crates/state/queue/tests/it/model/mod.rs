@@ -287,6 +287,9 @@ impl Model {
             Operation::Defer(_) => unreachable!("the generator never produces `Defer`"),
             Operation::Restore(_) => unreachable!("the generator never produces `Restore`"),
             Operation::Publish(_) => unreachable!("the generator never produces `Publish`"),
+            Operation::ReportCredit(_) | Operation::GrantCredit(_) => {
+                unreachable!("the generator never sets limits")
+            }
         }
     }
 

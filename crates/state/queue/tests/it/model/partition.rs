@@ -241,6 +241,7 @@ impl Partition {
             return proto::SentMessage {
                 seq: first.seq,
                 duplicate_of: first.id.clone(),
+                is_refused: false,
             };
         }
         let sent = self.push(clock_ms, self.state_of_new(settings), new, 0);
@@ -299,6 +300,7 @@ impl Partition {
         proto::SentMessage {
             seq,
             duplicate_of: Bytes::new(),
+            is_refused: false,
         }
     }
 
@@ -387,6 +389,7 @@ impl Partition {
             dead_letter_source,
             r#move: None,
             tenant: message.tenant,
+            cause: None,
         }
     }
 

@@ -163,6 +163,8 @@ impl World {
                 delay_ms: 0,
                 retention_ms: u64::MAX / 4,
                 dead_letters: dead_letters.clone(),
+                controls: None,
+                layout: None,
             };
             let configure = proto::Configure {
                 queue,

@@ -1,0 +1,106 @@
+//! The rules for the tags that are delivery controls. See ADR 35.
+//!
+//! Earlier versions stored any tag with the prefix, and programs keep repeating their tags. A request
+//! is therefore never rejected for a value that the queue already has.
+
+use std::sync::Arc;
+
+use squorum_types::controls::{Control, Controls, PREFIX};
+use squorum_types::service::{CreateQueue, QueueInfo, ServiceError};
+use squorum_types::{Feature, QueueTags};
+
+use super::context::{Context, Queue};
+use super::error::ApiError;
+use super::generated::Action;
+
+impl Context<'_> {
+    /// Checks the controls among the tags of a `TagQueue` request. Removes the ones that repeat a
+    /// stored value but must not take effect.
+    pub(super) async fn check_new_controls(
+        &self,
+        queue: &Queue,
+        tags: &mut QueueTags,
+    ) -> Result<(), ApiError> {
+        if !tags.keys().any(|key| key.starts_with(PREFIX)) {
+            return Ok(());
+        }
+        let stored = self.service.list_queue_tags(self.caller, queue).await?;
+        let access = self.call.queue(queue)?.into();
+        let permission = Action::SetQueueAttributes.permission();
+        let is_allowed = self.call.allows(permission, &access)?;
+        tags.retain(|key, value| {
+            let is_repeated = key.starts_with(PREFIX) && stored.get(key) == Some(value);
+            !is_repeated || (is_allowed && self.check_control(key, value).is_ok())
+        });
+        if tags.keys().any(|key| key.starts_with(PREFIX)) {
+            self.call.authorize(permission, &access)?;
+        }
+        self.check_controls(tags)
+    }
+
+    /// Checks that the caller may turn off the controls that an `UntagQueue` request names.
+    pub(super) async fn check_removed_controls(
+        &self,
+        queue: &Queue,
+        keys: &[String],
+    ) -> Result<(), ApiError> {
+        let removed = Vec::from_iter(keys.iter().filter_map(|key| Control::from_key(key)));
+        if removed.is_empty() {
+            return Ok(());
+        }
+        let current = self.current(queue).await?;
+        if removed
+            .iter()
+            .any(|it| current.controls.text(*it).is_some())
+        {
+            let access = self.call.queue(queue)?.into();
+            (self.call).authorize(Action::SetQueueAttributes.permission(), &access)?;
+        }
+        Ok(())
+    }
+
+    /// Checks the controls of a new queue. They are ignored if the queue already exists.
+    pub(super) async fn check_initial_controls(
+        &self,
+        create: &mut CreateQueue,
+    ) -> Result<(), ApiError> {
+        let Err(error) = self.check_controls(&create.tags) else {
+            return Ok(());
+        };
+        self.service.catch_up().await?;
+        let found = (self.service).find_queue(self.caller, &self.caller.account, &create.name);
+        match found.await {
+            Err(ServiceError::QueueDoesNotExist) => return Err(error),
+            found => drop(found?),
+        }
+        create.tags.retain(|key, _| !key.starts_with(PREFIX));
+        Ok(())
+    }
+
+    /// Returns the queue with every change that was acknowledged before the call.
+    async fn current(&self, queue: &QueueInfo) -> Result<Arc<QueueInfo>, ServiceError> {
+        self.service.catch_up().await?;
+        let found = (self.service).find_queue(self.caller, &queue.account, &queue.name);
+        found.await
+    }
+
+    fn check_controls(&self, tags: &QueueTags) -> Result<(), ApiError> {
+        let mut controls = tags.iter().filter(|(key, _)| key.starts_with(PREFIX));
+        controls.try_for_each(|(key, value)| self.check_control(key, value))
+    }
+
+    fn check_control(&self, key: &str, value: &str) -> Result<(), ApiError> {
+        if let Err(error) = Controls::default().set_tag(key, value) {
+            let reason = format!("The tag {key} {error}.");
+            return Err(ApiError::invalid(value, "Tags", reason));
+        }
+        match Feature::Controls.is_enabled_at(self.service.feature_level()) {
+            true => Ok(()),
+            false => Err(ApiError::Unsupported {
+                reason: "Delivery controls are not available until the cluster upgrade is \
+                    complete. Upgrade all nodes, then run `squorum upgrade finish`."
+                    .to_owned(),
+            }),
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! Finds the problems that come from a queue's delivery controls.
+
+use std::time::Duration;
+
+use squorum_types::controls::{Controls, UNTIL_RESUMED};
+
+use super::{Evidence, Found, Problem, Redrive};
+
+/// Consumers that use this many tenths of a limit are considered to be held back by it.
+const LIMITED_TENTHS: u64 = 8;
+
+impl Evidence<'_> {
+    pub(super) fn paused(&self) -> Found {
+        (self.is_paused()).then(|| (Problem::Paused, self.since_previous()))
+    }
+
+    /// Warns if the oldest message expires before the pause ends. If the pause has no end, this warns
+    /// once half of the retention period has passed.
+    pub(super) fn pause_outlasts_retention(&self) -> Found {
+        let until = self.controls().paused_until.filter(|_| self.is_paused())?;
+        let (age, retention) = (self.messages.oldest_age?, self.retention());
+        let rest = match until {
+            UNTIL_RESUMED => retention / 2,
+            until => Duration::from_millis(until.ms_since(self.now)),
+        };
+        (age + rest >= retention && self.expiring().is_none())
+            .then(|| (Problem::PauseOutlastsRetention, self.since_previous()))
+    }
+
+    pub(super) fn full(&self) -> Found {
+        let limit = self.controls().limits.messages_max?;
+        (self.messages.total() >= limit.into()).then(|| (Problem::Full, self.since_previous()))
+    }
+
+    /// Warns if a failing message would expire before its last retry, or on arrival in a standard
+    /// dead-letter queue, where it keeps its send time.
+    pub(super) fn retries_outlast_retention(&self) -> Found {
+        let (delay, attributes) = (self.controls().retry_delay?, &self.entry.queue.attributes);
+        let mut retention = self.retention();
+        let total_ms = match (self.entry.redrive, &attributes.redrive_policy) {
+            (
+                Redrive::Works {
+                    target_retention_seconds,
+                    ..
+                },
+                Some(policy),
+            ) => {
+                if !attributes.is_fifo() {
+                    retention = retention.min(Duration::from_secs(target_retention_seconds.into()));
+                }
+                (1..policy.receives_max)
+                    .map(|it| delay.after_ms(it.into()))
+                    .sum()
+            }
+            // Without a dead-letter queue, a message is retried until it expires in any case.
+            _ => delay.after_ms(u64::MAX),
+        };
+        let total = Duration::from_millis(total_ms);
+        (total >= retention).then(|| {
+            (
+                Problem::RetriesOutlastRetention(total),
+                self.since_previous(),
+            )
+        })
+    }
+
+    pub(super) fn inactive_controls(&self) -> Found {
+        let has_any = !self.entry.inactive_tags.is_empty();
+        has_any.then(|| (Problem::InactiveControls, self.since_previous()))
+    }
+
+    pub(super) fn is_paused(&self) -> bool {
+        self.controls().is_paused_at(self.now)
+    }
+
+    /// Returns `true` if more consumers could not receive more messages.
+    pub(super) fn is_at_limit(&self) -> bool {
+        let limits = self.controls().limits;
+        let is_near = |used: u64, limit: u64| used >= limit * LIMITED_TENTHS / 10;
+        let received = self.traffic.received.messages_last_minute;
+        let is_busy = received > 0 || self.messages.in_flight > 0;
+        (limits.rate).is_some_and(|rate| is_near(received, rate.per_hour() / 60))
+            || (limits.in_flight_max)
+                .is_some_and(|max| is_busy && is_near(self.messages.in_flight, max.into()))
+    }
+
+    fn controls(&self) -> &Controls {
+        &self.entry.queue.controls
+    }
+
+    pub(super) fn retention(&self) -> Duration {
+        Duration::from_secs(self.entry.queue.attributes.message_retention_seconds.into())
+    }
+}
