@@ -147,7 +147,7 @@ fn read(
 fn summary(group: PeekedGroup) -> GroupSummary {
     let head = group.head;
     let (id, sent_at) = id_and_sent_at(&head.message).unzip();
-    let locked_until = head.visible_at.filter(|_| head.locks_group());
+    let locked_until = head.visible_at.filter(|_| group.is_locked);
     GroupSummary {
         group_id: group.group_id,
         messages: group.messages,

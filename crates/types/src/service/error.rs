@@ -72,7 +72,7 @@ pub enum ServiceError {
     Throttled,
     /// The queue holds as many messages as its `max-messages` control allows. The request had no
     /// effect.
-    #[error("queue {queue} is full, because its max-messages control allows {limit} messages")]
+    #[error("queue {queue} is full, because it has reached its max-messages of {limit}")]
     QueueFull { queue: QueueName, limit: u32 },
     /// A send was rejected because a member is low on disk space. The request had no effect. Space
     /// is freed as consumers receive and delete messages.
@@ -137,7 +137,7 @@ pub enum MessageError {
     #[error("node is overloaded")]
     Throttled,
     /// The queue holds as many messages as its `max-messages` control allows.
-    #[error("queue {queue} is full, because its max-messages control allows {limit} messages")]
+    #[error("queue {queue} is full, because it has reached its max-messages of {limit}")]
     QueueFull { queue: QueueName, limit: u32 },
     /// The operation on this message may or may not have taken effect.
     #[error("service is unavailable")]

@@ -10,8 +10,7 @@ use squorum_types::Timestamp;
 use super::text::{argument, count, duration};
 use super::{new, of_job};
 
-const REDRIVE_ADVICE: &str =
-    "Find out why they failed with `squorum queue causes`, and fix that. Then redrive them.";
+const REDRIVE_ADVICE: &str = "Fix the causes that `squorum queue causes` lists for this queue. Then redrive the dead letters.";
 
 /// Returns the closest kind that released clients know.
 pub(crate) fn kind_of(problem: &Problem) -> Kind {

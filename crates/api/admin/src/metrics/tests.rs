@@ -147,7 +147,8 @@ fn sample_problems() -> Vec<ResourceProblem> {
         "arn:aws:sqs:us-east-1:000000000000:jobs",
         "arn:aws:sns:us-east-1:000000000000:events:11111111-1111-1111-1111-111111111111",
     ];
-    let diagnosis = crate::diagnosis::of_job(&Default::default());
+    let mut diagnosis = crate::diagnosis::of_job(&Default::default());
+    diagnosis.kind = "paused".to_owned();
     let problem = |resource: &str| ResourceProblem {
         resource: resource.to_owned(),
         diagnosis: diagnosis.clone(),

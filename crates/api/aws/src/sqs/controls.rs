@@ -27,7 +27,8 @@ impl Context<'_> {
         let stored = self.service.list_queue_tags(self.caller, queue).await?;
         let access = self.call.queue(queue)?.into();
         let permission = Action::SetQueueAttributes.permission();
-        let is_allowed = self.call.allows(permission, &access)?;
+        let is_allowed =
+            !self.call.requester().is_enforced() || self.call.allows(permission, &access)?;
         tags.retain(|key, value| {
             let is_repeated = key.starts_with(PREFIX) && stored.get(key) == Some(value);
             !is_repeated || (is_allowed && self.check_control(key, value).is_ok())

@@ -206,7 +206,7 @@ pub(crate) enum ApiError {
     )]
     DiskFull { reason: String },
     #[error(
-        "The queue {queue} is full: its tag squorum:control:max-messages allows {limit} messages. \
+        "The queue {queue} is full: it has reached its squorum:control:max-messages of {limit}. \
          Please retry your request."
     )]
     QueueFull { queue: QueueName, limit: u32 },

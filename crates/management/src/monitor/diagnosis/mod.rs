@@ -96,7 +96,9 @@ impl Evidence<'_> {
     }
 
     fn failing_function(&self) -> Found {
-        let job = self.failing_mapping?;
+        // No call can end a series of failures during a pause.
+        let is_current = |job: &&JobReport| !self.is_paused() || !job.idle_reason.is_empty();
+        let job = self.failing_mapping.filter(is_current)?;
         Some((
             Problem::FailingFunction(Box::new(job.clone())),
             Timestamp(job.failing_since_ms),

@@ -14,8 +14,10 @@ use crate::rows::corrupt;
 pub struct PeekedGroup {
     pub group_id: String,
     pub messages: u64,
-    /// The group's first message. The group is locked while this message is in flight or waiting.
+    /// The group's first message.
     pub head: PeekedRow,
+    /// Whether the first message is in flight or waits for its retry.
+    pub is_locked: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -65,11 +67,13 @@ pub fn peek_groups<V: View>(
         let head = head.ok_or_else(|| corrupt("the head of a message group is missing"))?;
         bytes += head.len();
         let head = reader.describe(reader.place_of(&key)?, head)?;
-        if !locked_only || head.locks_group() {
+        let is_locked = head.visible_at.is_some() && group.head_seq < reader.row.mature_seq;
+        if !locked_only || is_locked {
             page.groups.push(PeekedGroup {
                 group_id: group_id.to_owned(),
                 messages: group.count,
                 head,
+                is_locked,
             });
         }
     }

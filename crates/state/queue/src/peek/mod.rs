@@ -73,17 +73,6 @@ pub struct PeekedRow {
     pub visible_at: Option<Timestamp>,
 }
 
-impl PeekedRow {
-    /// Returns `true` if the message is in flight or waits for its retry.
-    pub fn locks_group(&self) -> bool {
-        match self.state {
-            MessageState::InFlight => true,
-            MessageState::Delayed => self.receive_count > 0,
-            MessageState::Visible => false,
-        }
-    }
-}
-
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Peeked {
     pub messages: Vec<PeekedRow>,

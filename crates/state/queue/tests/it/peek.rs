@@ -131,6 +131,7 @@ fn expected_groups(partition: &Partition, rows: &[PeekedRow]) -> Vec<PeekedGroup
             .or_insert_with(|| PeekedGroup {
                 group_id: message.group_id.clone(),
                 messages: 0,
+                is_locked: matches!(message.state, State::InFlight(_)),
                 head: rows
                     .iter()
                     .find(|row| row.place.seq == message.seq)
