@@ -25,6 +25,7 @@
 //! - `partial`: slow nodes and cut links ([`queues::partial`])
 //! - `damage`: damaged bodies, logs and tables ([`queues::damage`])
 //! - `distance`: the round trips that a request takes ([`queues::distance`])
+//! - `controls`: the limits, pauses and retry delays of a queue ([`queues::controls`])
 //!
 //! `scripts/simulate` runs a campaign for each layer and prints statistics.
 //! A campaign of 100 or more seeds fails if any type of fault was never injected.

@@ -11,7 +11,7 @@ use clap::{Parser, ValueEnum};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use squorum_simulation::oracle::Rule;
-use squorum_simulation::queues::{damage, distance, partial, scale};
+use squorum_simulation::queues::{controls, damage, distance, partial, scale};
 use squorum_simulation::world::MACHINES_MAX;
 use squorum_simulation::{Trace, assertions, backups, ledger, queues, threads};
 use tracing_subscriber::EnvFilter;
@@ -71,6 +71,8 @@ enum Layer {
     Damage,
     /// The latency of requests and the order of messages, with distance between the nodes
     Distance,
+    /// The limits, pauses and retry delays of a queue with several partitions
+    Controls,
     /// The traffic between the nodes of a cluster without clients
     Idle,
 }
@@ -86,6 +88,7 @@ impl Layer {
             Layer::Partial => "partial",
             Layer::Damage => "damage",
             Layer::Distance => "distance",
+            Layer::Controls => "controls",
             Layer::Idle => "idle",
         }
     }
@@ -162,6 +165,7 @@ fn run(seed: u64, arguments: &Arguments) -> anyhow::Result<()> {
         Layer::Partial => partial::run(seed, trace),
         Layer::Damage => damage::run(seed, trace),
         Layer::Distance => distance::run(seed, trace),
+        Layer::Controls => controls::run(seed, trace),
         Layer::Idle => scale::idle::run(seed, arguments.nodes.unwrap_or(MACHINES_MAX), trace),
     };
     report.violations.extend(threads::violation());

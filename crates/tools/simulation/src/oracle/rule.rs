@@ -13,8 +13,12 @@ pub enum Rule {
     Duplicated,
     /// A deleted message is never delivered again
     Returned,
-    /// A message is not redelivered before its visibility timeout expires
+    /// A message is not redelivered before its visibility timeout and its retry delay have expired
     Early,
+    /// A queue keeps its `max-rate`, `max-in-flight` and `max-messages` across all partitions
+    Limit,
+    /// A paused queue delivers nothing
+    Paused,
     /// Messages in a FIFO group are numbered and delivered in the order they were sent
     Order,
     /// A receive does not return an empty response while a message is available

@@ -137,6 +137,7 @@ pub(super) async fn serve(node: Arc<ManagedNode>, call: Call) {
                         queue: Authorized::new(gateway.recipient(&arn_of(queue)).await?),
                         subscription: SubscriptionId([number; 16]),
                         is_raw: true,
+                        cause: None,
                     });
                 }
                 let publish = Publish {

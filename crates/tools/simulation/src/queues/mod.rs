@@ -3,6 +3,7 @@
 mod body;
 pub(crate) mod call;
 mod client;
+pub mod controls;
 mod copies;
 pub mod damage;
 pub mod distance;

@@ -99,6 +99,7 @@ impl Client {
                     queue: Authorized::new(gateway.recipient(arn).await?),
                     subscription: SubscriptionId([number; 16]),
                     is_raw: true,
+                    cause: None,
                 });
             }
             let publish = Publish {

@@ -119,6 +119,7 @@ async fn hold(mut client: Client) {
             let entries = vec![ChangeVisibilityEntry {
                 handle: held.message.receipt_handle.clone(),
                 visibility_timeout_seconds: HOLD_SECONDS,
+                error: None,
             }];
             let changed = client.on_queue(queue, async |gateway, queue| {
                 gateway.change_visibility(&caller(), queue, entries).await

@@ -276,6 +276,7 @@ impl Consumer {
         let entry = ChangeVisibilityEntry {
             handle: received.handle.clone(),
             visibility_timeout_seconds: seconds,
+            error: None,
         };
         let queue = self.client.queue_name(received.queue);
         let make = |respond| Call::ChangeVisibility {

@@ -259,6 +259,7 @@ impl Workload<'_> {
             queue: Authorized::new(Arc::clone(queue)),
             subscription: SubscriptionId([1; 16]),
             is_raw: true,
+            cause: None,
         });
         let publish = Authorized::new(Publish {
             shard: None,
