@@ -3,7 +3,7 @@
 import contextlib
 import re
 import shutil
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from playwright.sync_api import Browser, Locator, Request, expect, sync_playwright
 
@@ -50,6 +50,10 @@ def queue_route(name: str, tab: str = "") -> str:
     return f"queues/{ACCOUNT}/{REGION}/{name}/{tab}".removesuffix("/")
 
 
+def function_route(name: str) -> str:
+    return f"functions/{name}"
+
+
 def topic_route(name: str) -> str:
     return f"topics/{ACCOUNT}/{REGION}/{name}"
 
@@ -81,6 +85,11 @@ class Console:
     def open(self, route: str = "") -> None:
         self.page.goto(f"{self.base}/console/#/{route}")
 
+    def count_clicks(self) -> Callable[[], int]:
+        """Call this before opening a page. Returns a function that counts the clicks on it."""
+        self.context.add_init_script("clicks = 0; addEventListener('click', () => clicks++, true)")
+        return lambda: self.page.evaluate("clicks")
+
     def sign_in(self, key: AccessKey) -> None:
         self.page.get_by_label("Access key ID").fill(key.id)
         self.page.get_by_label("Secret access key").fill(key.secret)
@@ -88,6 +97,11 @@ class Console:
 
     def button(self, name: str | re.Pattern[str]) -> Locator:
         return self.main.get_by_role("button", name=name, exact=True)
+
+    def choose(self, name: str) -> None:
+        """Chooses an action from the page's menu."""
+        self.button("More actions").click()
+        self.main.get_by_role("menuitem", name=name, exact=True).click()
 
     def link(self, name: str) -> Locator:
         return self.main.get_by_role("link", name=name, exact=True)

@@ -1,6 +1,9 @@
 """Creates the resources that the console shows, and reads them back without the console."""
 
 import json
+from collections.abc import Callable
+from typing import Any
+from urllib.parse import quote
 
 from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.node import ADMIN_DEADLINE_SECONDS, Node
@@ -9,6 +12,28 @@ from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.sqs.topic import Topic
+
+CONTROL = "squorum:control:"
+
+
+def return_messages(sqs: Any, url: str, messages: list[dict], error: str) -> None:
+    """Makes up to ten messages visible again, and reports the error unless it is empty."""
+
+    def add_header(request: Any, **_: object) -> None:
+        if error:
+            request.headers["Squorum-Error"] = quote(error)
+
+    entries = [
+        {"Id": str(n), "ReceiptHandle": message["ReceiptHandle"], "VisibilityTimeout": 0}
+        for n, message in enumerate(messages)
+    ]
+    event = "before-sign.sqs.ChangeMessageVisibilityBatch"
+    sqs.meta.events.register(event, add_header)
+    try:
+        reply = sqs.change_message_visibility_batch(QueueUrl=url, Entries=entries)
+        assert not reply.get("Failed"), reply
+    finally:
+        sqs.meta.events.unregister(event, add_header)
 
 
 class Scene:
@@ -33,17 +58,32 @@ class Scene:
     def topic(self, name: str) -> Topic:
         return Topic(self.sns, name)
 
-    def dead_letters(self, name: str, *bodies: str) -> tuple[Queue, Queue]:
-        """Returns a queue and its dead-letter queue, `NAME-dlq`, which holds the bodies."""
+    def dead_letters(
+        self, name: str, *bodies: str, error_of: Callable[[str], str] = lambda _body: ""
+    ) -> tuple[Queue, Queue]:
+        """Returns a queue and its dead-letter queue, `NAME-dlq`, which holds the bodies. The
+        consumer reports the error that `error_of` returns for a body."""
         source, dead = self.queue(name, *bodies), self.queue(f"{name}-dlq")
         send_dead_letters(source, dead)
 
         def have_arrived() -> bool | None:
-            source.receive(VisibilityTimeout=0)
+            while received := source.receive(VisibilityTimeout=600):
+                for error in {error_of(it["Body"]) for it in received}:
+                    failed = [it for it in received if error_of(it["Body"]) == error]
+                    return_messages(self.sqs, source.url, failed, error)
             return dead.counters()[0] == len(bodies) or None
 
         settled(have_arrived, "the messages were not dead-lettered")
         return source, dead
+
+    def controls(self, queue: Queue) -> dict[str, str]:
+        """Returns the queue's control tags without their prefix."""
+        tags = self.sqs.list_queue_tags(QueueUrl=queue.url).get("Tags", {})
+        return {
+            key.removeprefix(CONTROL): value
+            for key, value in tags.items()
+            if key.startswith(CONTROL)
+        }
 
     def messages(self, queue: Queue) -> list[dict]:
         """Returns the queue's messages in every state, without receiving them."""

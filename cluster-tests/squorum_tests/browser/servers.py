@@ -63,6 +63,9 @@ def prefix_proxy(node: Node) -> contextlib.AbstractContextManager[int]:
         def do_POST(self) -> None:
             self.do_GET()
 
+        def do_PUT(self) -> None:
+            self.do_GET()
+
     return serving(Handler)
 
 

@@ -51,12 +51,12 @@ def test_create_send_purge_and_delete_a_queue(console, scene):
     assert sent["Body"] == "hello, wörld"
     assert sent["MessageAttributes"]["kind"]["StringValue"] == "greeting"
 
-    console.button("Purge").click()
+    console.choose("Purge")
     expect(console.dialog).to_contain_text("deletes 1 message")
     console.save("Purge queue", confirm="orders")
     scene.wait_for_bodies(queue)
 
-    console.button("Delete queue").click()
+    console.choose("Delete queue")
     console.save("Delete queue", confirm="orders")
     expect(console.main).to_contain_text("No queues yet")
     assert code_of(queue.attributes) == "AWS.SimpleQueueService.NonExistentQueue"
@@ -260,6 +260,6 @@ def test_create_subscribe_publish_and_delete_a_topic(console, scene):
     console.button(f"Unsubscribe {inbox.arn}").click()
     console.save("Unsubscribe", confirm="events")
     assert topic.subscriptions() == []
-    console.button("Delete topic").click()
+    console.choose("Delete topic")
     console.save("Delete topic", confirm="events")
     assert scene.sns.list_topics()["Topics"] == []

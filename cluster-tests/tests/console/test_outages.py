@@ -36,6 +36,9 @@ def test_with_a_node_killed_and_then_without_a_quorum(three, open_console):
     expect(console.region("Health")).to_contain_text("Next step")
     expect(console.rows("Nodes").filter(has_text="Unreachable")).to_have_count(1)
 
+    console.open()
+    expect(console.main.get_by_role("region").first).to_contain_text("Cluster degraded")
+
     three.kill(1)
     outage = console.main.get_by_role("alert").filter(has_text="There is no quorum.")
     expect(outage).to_be_visible()
@@ -57,7 +60,7 @@ def test_actions_work_with_a_node_killed_and_fail_clearly_without_a_quorum(three
     expect(console.rows("Messages")).to_have_count(2)
     console.main.get_by_role("checkbox", name="Select all listed messages").check()
     three.kill(2)
-    expect(console.page.get_by_role("banner")).to_contain_text("Degraded")
+    expect(console.page.get_by_role("banner")).to_contain_text("Cluster degraded")
     console.button("Redrive").click()
     console.submit("Redrive 2 messages")
     console.finish("Redrove 2 messages.")
@@ -65,7 +68,7 @@ def test_actions_work_with_a_node_killed_and_fail_clearly_without_a_quorum(three
 
     three.kill(1)
     expect(console.main).to_contain_text("There is no quorum.")
-    console.button("Send message").click()
+    console.choose("Send message")
     console.field("Body").fill("c")
     console.submit("Send")
     expect(console.dialog.get_by_role("alert")).to_contain_text("unavailable")

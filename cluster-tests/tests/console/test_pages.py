@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from squorum_tests.backup.repository import Repository
-from squorum_tests.browser.console import queue_route, topic_route
+from squorum_tests.browser.console import function_route, queue_route, topic_route
 from squorum_tests.nodes.keys import make_certificates
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.mapping import Mapping, lambda_at
@@ -15,22 +15,27 @@ from squorum_tests.sqs.topic import Topic, queue_at, sns_at
 pytestmark = pytest.mark.xdist_group("console")
 LONG = pytest.mark.long("visits every page again in another theme, size or configuration")
 LONG_NAME = "a-very-long-name-" + "x" * 60
+SETTINGS = ("attributes", "tags", "delivery controls", "redrive policy", "access policy")
+MENU = ("Purge", "Delete queue", "Delete topic")
 
 # Each page, a text that shows that its data has arrived, and the buttons that open its dialogs.
+# Those in MENU are in the page's menu.
 PAGES = [
-    ("", "Redrive the dead letters", ["Redrive the dead letters"]),
+    ("", "View the causes", []),
     ("queues", LONG_NAME, ["Create queue"]),
-    (queue_route("orders"), "orders-dlq", ["Send message", "Purge", "Delete queue"]),
+    (queue_route("orders"), "1 dead letter", ["Send message", "Pause", "Purge", "Delete queue"]),
+    (queue_route("orders-dlq", "causes"), "1 cause", ["Redrive all", "Redrive", "Delete"]),
     (queue_route("orders-dlq", "messages"), "Source queue", []),
     (queue_route("jobs.fifo", "groups"), "customer-1", []),
     (
         queue_route(LONG_NAME, "settings"),
         "Visibility timeout",
-        [f"Edit the {it}" for it in ("attributes", "tags", "redrive policy", "access policy")],
+        [f"Edit the {it}" for it in SETTINGS],
     ),
     ("topics", "events", ["Create topic"]),
     (topic_route("events"), LONG_NAME, ["Subscribe", "Publish message", "Delete topic"]),
     ("functions", "Last error", []),
+    (function_route("resize"), "Flow", ["Pause the mapping of images"]),
     ("cluster", "No backup has been recorded.", []),
     (queue_route("missing"), "This queue does not exist", []),
     ("nowhere", "There is no page at this address", []),
@@ -91,7 +96,10 @@ def test_every_dialog(console, theme, width):
             console.main.get_by_role("checkbox", name="Select all listed messages").check()
             buttons = ["Redrive", "Release", "Edit and resend", "Delete"]
         for name in buttons:
-            console.button(name).first.click()
+            if name in MENU:
+                console.choose(name)
+            else:
+                console.button(name).first.click()
             expect(console.dialog).to_be_visible()
             console.wait_until_loaded()
             found += [f"{name}: {it}" for it in defects(console)]
@@ -150,6 +158,39 @@ def test_a_message_can_be_found_and_deleted_by_keyboard(console, scene):
     scene.wait_for_bodies(queue, "banana")
 
 
+@LONG
+def test_the_menu_works_by_keyboard(console, scene):
+    keyboard = console.page.keyboard
+    console.open(queue_route(scene.queue("orders").name))
+    tab_to(console, console.button("More actions"))
+    keyboard.press("Enter")
+    expect(console.main.get_by_role("menuitem").first).to_be_focused()
+    keyboard.press("ArrowUp")
+    keyboard.press("Enter")
+    expect(console.dialog).to_contain_text("Delete the queue")
+    keyboard.press("Escape")
+    expect(console.button("More actions")).to_be_focused()
+    expect(console.main.get_by_role("menu")).to_have_count(0)
+
+
+@LONG
+def test_a_topic_shows_its_rates_and_its_flow(console, scene):
+    images, _ = scene.dead_letters("images")
+    Mapping(lambda_at(scene.node.endpoint), images.arn, "resize")
+    topic = scene.topic("uploads")
+    topic.subscribe(images)
+    topic.publish_batch(*[{}] * 6)
+    console.open(topic_route("uploads"))
+    expect(console.main).to_contain_text(re.compile(r"Published0\.\d+/sDelivered0\.\d+/s"))
+    flow = console.region("Flow").get_by_role("link")
+    expect(flow).to_contain_text(["images", "resize", "images-dlq"])
+    flow.nth(1).click()
+    expect(console.heading("resize")).to_be_visible()
+    expect(console.main).to_contain_text(re.compile(r"Failed0\.\d+/s"))
+    expect(flow).to_contain_text(["uploads", "images", "images-dlq"])
+    expect(console.main.get_by_role("img", name="Chart: Failures per second")).to_be_visible()
+
+
 @pytest.mark.long("starts a node and a browser for one more kind of problem")
 def test_dropped_notifications_are_the_first_problem(console, scene):
     scene.dead_letters("payments", "a")
@@ -169,16 +210,23 @@ def test_the_troubled_queue_among_200_is_redriven_with_six_clicks_at_most(consol
     for number in range(198):
         scene.queue(f"queue-{number:03}")
     source, dead = scene.dead_letters("queue-123-payments", "a", "b", "c")
-    console.context.add_init_script("clicks = 0; addEventListener('click', () => clicks++, true)")
+    clicks = console.count_clicks()
     console.page.goto(f"{console.base}/")
-    problem = console.region("Problems").get_by_role("listitem").first
-    for text in (source.name, "since", "3 messages", "Next step"):
-        expect(problem).to_contain_text(text)
-    problem.get_by_role("button", name="Redrive the dead letters").click()
+    # The problems come first, and a queue shares one line with its dead-letter queue.
+    problems = console.main.get_by_role("region").first
+    expect(problems.get_by_role("heading")).to_have_text("1 problem")
+    problem = problems.get_by_role("listitem").first
+    expect(problem).to_contain_text(f"+1 related{source.name}3 messages")
+    expect(problem).not_to_contain_text("Next step")
+    problem.get_by_role("button", expanded=False).click()
+    expect(problem.get_by_role("heading")).to_contain_text(["Dead letters", "Holds dead letters"])
+    expect(problem).to_contain_text(re.compile(r"since \d\d:\d\d:\d\d [A-Z]+.*Next step"))
+    console.link("View the causes").click()
+    console.button("Redrive all").click()
     expect(console.dialog).to_contain_text(f"moves 3 messages from {dead.name}")
     console.submit("Start the redrive")
     console.finish("Redrove 3 messages.")
-    assert 0 < console.page.evaluate("clicks") <= 6
+    assert 0 < clicks() <= 6
     scene.wait_for_bodies(source, "a", "b", "c")
     scene.wait_for_bodies(dead)
 
@@ -202,6 +250,12 @@ def test_queues_can_be_paged_sorted_searched_and_filtered(console, scene):
     expect(rows).to_have_count(10)
     console.page.reload()
     expect(rows).to_have_count(10)
+    for name, team in (("queue-41", "shop"), ("queue-42", "mail")):
+        scene.sqs.tag_queue(QueueUrl=scene.queue(name).url, Tags={"team": team})
+    console.main.get_by_label("Filter by tag").fill("team")
+    expect(rows).to_have_count(2)
+    console.main.get_by_label("Filter by tag").fill("team=mail")
+    expect(rows).to_have_text([re.compile("^queue-42")])
 
 
 @LONG

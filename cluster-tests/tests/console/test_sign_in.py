@@ -28,7 +28,7 @@ def test_a_user_with_few_permissions(scene, open_console):
     expect(console.rows("Queues")).to_have_count(1)
 
     console.link("orders").click()
-    console.button("Purge").click()
+    console.choose("Purge")
     console.submit("Purge queue", confirm="orders")
     expect(console.dialog.get_by_role("alert")).to_contain_text("not authorized")
     console.save("Cancel")

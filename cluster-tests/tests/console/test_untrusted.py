@@ -88,6 +88,7 @@ def test_tags_groups_envelopes_errors_and_searches_are_text(console, scene, fail
     error = {"errorMessage": MARKUP, "errorType": "<img src=x>\u202e"}
     failing_function.answer(then=Response(200, error, {"X-Amz-Function-Error": "Unhandled"}))
     Mapping(lambda_at(scene.node.endpoint), scene.queue("images", "a").arn, "resize")
+    scene.dead_letters("failed", "a", error_of=lambda _body: MARKUP + CONTROLS)
     scene.queue("jobs.fifo").send(group=group, id=group)
     topic = scene.topic("events")
     topic.subscribe(queue)
@@ -98,6 +99,8 @@ def test_tags_groups_envelopes_errors_and_searches_are_text(console, scene, fail
         (queue_route("orders", "settings"), [*tags, *tags.values()]),
         ("functions", ["<img src=x>"]),
         (queue_route("orders", "messages"), [MARKUP, SHOWN_CONTROLS, "SNS notification"]),
+        (queue_route("failed-dlq", "causes"), [MARKUP, SHOWN_CONTROLS]),
+        (queue_route("failed-dlq", "messages"), [MARKUP, SHOWN_CONTROLS]),
         (queue_route("jobs.fifo", "groups"), [group]),
         (queue_route("jobs.fifo", "messages"), [group, "Deduplication ID"]),
         (topic_route("events"), [MARKUP]),

@@ -7,6 +7,9 @@ import { type ChartData, ChartPanels, sampleTimes } from "./ChartPanels";
 
 export type Outcome = keyof Outcomes;
 
+const TITLES = ["Messages per second", "Failures per second"];
+const SAMPLES_MIN = 30;
+
 /** The outcomes that have a tone are failures. */
 const OUTCOMES: Record<Outcome, { label: string; color: string; tone?: Tone }> = {
   published: { label: "Published", color: "series-0" },
@@ -29,25 +32,30 @@ interface Props {
   load: (signal: AbortSignal) => Promise<OutcomeHistory>;
 }
 
+/** The node pads a history to a whole hour, which would squeeze recent activity into a corner. */
+function firstShown(history: OutcomeHistory, shown: Outcome[]): number {
+  const active = history.delivered.findIndex((_, index) => shown.some((outcome) => history[outcome][index]));
+  return Math.max(0, Math.min(active - 1, history.delivered.length - SAMPLES_MIN));
+}
+
 /** Failures have their own chart, because they would be invisible beside a thousand successes. */
+function chartsOf(history: OutcomeHistory, shown: Outcome[]): ChartData[] {
+  const first = firstShown(history, shown);
+  return [false, true].map((isFailure) => ({
+    times: sampleTimes(history, history.delivered.length).slice(first),
+    format: rate,
+    tick: compact,
+    series: shown
+      .filter((outcome) => Boolean(OUTCOMES[outcome].tone) === isFailure)
+      .map((outcome) => [
+        OUTCOMES[outcome].label,
+        history[outcome].slice(first).map((value) => value / history.step_seconds),
+        OUTCOMES[outcome].color,
+      ]),
+  }));
+}
+
 export function OutcomeCharts({ shown, load }: Props) {
   const source = usePoll(load, SLOW_MS);
-  const charts = (history: OutcomeHistory) =>
-    [false, true].map(
-      (isFailure): ChartData => ({
-        times: sampleTimes(history, history.delivered.length),
-        format: rate,
-        tick: compact,
-        series: shown
-          .filter((outcome) => Boolean(OUTCOMES[outcome].tone) === isFailure)
-          .map((outcome) => [
-            OUTCOMES[outcome].label,
-            history[outcome].map((value) => value / history.step_seconds),
-            OUTCOMES[outcome].color,
-          ]),
-      }),
-    );
-  return (
-    <ChartPanels source={source} titles={["Messages per second", "Failures per second"]} charts={charts} />
-  );
+  return <ChartPanels source={source} titles={TITLES} charts={(history) => chartsOf(history, shown)} />;
 }

@@ -4,7 +4,12 @@ import json
 import random
 from dataclasses import dataclass
 
+from squorum_tests.browser.scene import CONTROL, return_messages
+from squorum_tests.programs.web_endpoint import Response, Route
 from squorum_tests.sqs import client
+from squorum_tests.sqs.mapping import Mapping, lambda_at
+from squorum_tests.sqs.topic import Topic
+from squorum_tests.sqs.web_subscriber import WebSubscriber, immediate_retries
 
 PREFIX = f"{client.REGION}:{client.ACCOUNT}"
 QUIET_QUEUES = (
@@ -13,12 +18,23 @@ QUIET_QUEUES = (
     "catalog-imports",
     "fraud-reviews",
     "gift-cards",
-    "invoices",
     "price-updates",
     "refunds",
     "returns",
     "sms-alerts",
 )
+# The errors of the consumer of `orders`, and the number of dead letters that each one causes.
+FAILURES = {
+    "OperationalError: connection to db-1.internal:5432 failed: Connection refused": 212,
+    "ValidationError: shipping_address.postcode is required": 37,
+    "PaymentDeclined: the card has expired": 9,
+    "": 4,
+}
+CONTROLS = {
+    "catalog-imports": {"paused": "true"},
+    "emails": {"max-rate": "14/s burst=14"},
+    "invoices": {"retry-delay": "min=2s max=1m", "max-in-flight": "20"},
+}
 
 
 @dataclass(frozen=True)
@@ -32,11 +48,15 @@ class Flow:
 
 FLOWS = (
     Flow("orders", 24, 29),
-    Flow("search-indexing", 14, 17),
+    Flow("search-indexing", 9, 18),
     Flow("emails", 9, 10),
     Flow("inventory-sync", 5, 7),
     Flow("shipping-labels", 2, 4),
 )
+
+
+def arn_of(queue: str) -> str:
+    return f"arn:aws:sqs:{PREFIX}:{queue}"
 
 
 def order(chance: random.Random) -> str:
@@ -76,16 +96,27 @@ class Shop:
         )
         return reply.get("Messages", [])
 
-    def open(self) -> None:
-        for queue in (*QUIET_QUEUES, "orders-dlq", "payments", "thumbnails"):
+    def open(self, webhook: Route) -> None:
+        for queue in (*QUIET_QUEUES, "payments", "thumbnails", "warehouse-dlq"):
             self.create(queue)
-        policy = {"deadLetterTargetArn": f"arn:aws:sqs:{PREFIX}:orders-dlq", "maxReceiveCount": 3}
+        for queue in ("orders", "invoices"):
+            self.create(f"{queue}-dlq")
+            policy = {"deadLetterTargetArn": arn_of(f"{queue}-dlq"), "maxReceiveCount": 3}
+            self.create(queue, RedrivePolicy=json.dumps(policy))
         for flow in FLOWS:
-            redrive = {"RedrivePolicy": json.dumps(policy)} if flow.queue == "orders" else {}
-            self.create(flow.queue, **redrive)
+            self.create(flow.queue)
         self.create("ledger.fifo", FifoQueue="true", ContentBasedDeduplication="true")
         self._add_dead_letters()
-        self._add_topics()
+        self._add_topics(webhook)
+        functions = lambda_at(self.endpoint)
+        Mapping(functions, arn_of("invoices"), "create-invoice", BatchSize=1)
+        Mapping(functions, arn_of("thumbnails"), "resize")
+        for queue, controls in CONTROLS.items():
+            tags = {CONTROL + name: value for name, value in controls.items()}
+            self.sqs.tag_queue(QueueUrl=self.url(queue), Tags=tags)
+        for number in range(40):
+            body = json.dumps({"file": f"catalog-{number}.csv"})
+            self.sqs.send_message(QueueUrl=self.url("catalog-imports"), MessageBody=body)
         self.sqs.send_message(QueueUrl=self.url("payments"), MessageBody=order(self.chance))
         for number in range(24):
             self.sqs.send_message(
@@ -97,20 +128,33 @@ class Shop:
     def _add_dead_letters(self) -> None:
         topic = self.sns.create_topic(Name="checkout-events")["TopicArn"]
         self._subscribe(topic, "orders")
-        for _ in range(14):
-            kind = {"type": {"DataType": "String", "StringValue": "order.placed"}}
-            self.sns.publish(TopicArn=topic, Message=order(self.chance), MessageAttributes=kind)
-        for _ in range(40):
-            self.receive("orders", VisibilityTimeout=0)
+        kind = {"type": {"DataType": "String", "StringValue": "order.placed"}}
+        for error, total in FAILURES.items():
+            for _ in range(total):
+                self.sns.publish(TopicArn=topic, Message=order(self.chance), MessageAttributes=kind)
+            while messages := self.receive("orders", WaitTimeSeconds=1):
+                return_messages(self.sqs, self.url("orders"), messages, error)
 
-    def _add_topics(self) -> None:
-        topic = self.sns.create_topic(Name="order-events")["TopicArn"]
-        self._subscribe(topic, "search-indexing", RawMessageDelivery="true")
-        self._subscribe(topic, "emails", FilterPolicy='{"type":["order.placed","order.shipped"]}')
-        self._subscribe(topic, "refunds", FilterPolicy='{"type":["order.cancelled"]}')
-        large = '{"total":[{"numeric":[">",200]}]}'
-        self._subscribe(topic, "fraud-reviews", FilterPolicy=large, FilterPolicyScope="MessageBody")
+    def _add_topics(self, webhook: Route) -> None:
+        topic = Topic(self.sns, "order-events")
+        self._subscribe(topic.arn, "invoices", RawMessageDelivery="true")
+        self._subscribe(topic.arn, "search-indexing", RawMessageDelivery="true")
+        self._subscribe(topic.arn, "refunds", FilterPolicy='{"type":["order.cancelled"]}')
+        warehouse = WebSubscriber(
+            topic,
+            webhook,
+            FilterPolicy={"total": [{"numeric": [">", 220]}]},
+            FilterPolicyScope="MessageBody",
+            DeliveryPolicy=immediate_retries(2),
+            RedrivePolicy={"deadLetterTargetArn": arn_of("warehouse-dlq")},
+        )
+        warehouse.confirm().answer(Response(502, "upstream connect error"))
+
+    def publish_orders(self, total: int) -> None:
+        entries = [{"Id": str(n), "Message": order(self.chance)} for n in range(total)]
+        topic = f"arn:aws:sns:{PREFIX}:order-events"
+        self.sns.publish_batch(TopicArn=topic, PublishBatchRequestEntries=entries)
 
     def _subscribe(self, topic: str, queue: str, **attributes: str) -> None:
-        endpoint = f"arn:aws:sqs:{PREFIX}:{queue}"
+        endpoint = arn_of(queue)
         self.sns.subscribe(TopicArn=topic, Protocol="sqs", Endpoint=endpoint, Attributes=attributes)

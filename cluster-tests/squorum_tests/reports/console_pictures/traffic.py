@@ -15,6 +15,7 @@ def run(shop: Shop, seconds: range) -> None:
             wave = 0.3 * math.sin(second / 23 + index / 2) + 0.15 * math.sin(second / 9 + index)
             consume(shop, flow)
             produce(shop, flow, round(flow.sent * (1 + wave + shop.chance.uniform(-0.2, 0.2))))
+        shop.publish_orders(round(5 + 2 * math.sin(second / 31) + shop.chance.uniform(-1, 1)))
         # The consumer of this queue never manages to delete its message.
         shop.receive("payments", VisibilityTimeout=8)
         for message in shop.receive("ledger.fifo", 1, VisibilityTimeout=75):

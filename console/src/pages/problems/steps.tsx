@@ -5,12 +5,12 @@ import { isFifo, parseArn } from "../../lib/resource";
 import { href, queueHref, topicHref } from "../../lib/routes";
 import { Button } from "../../ui/Button";
 import { openDialog } from "../../ui/Dialog";
-import { Icon } from "../../ui/Icon";
+import { Icon, type IconName } from "../../ui/Icon";
 import { ControlsDialog } from "../controls/ControlsDialog";
 import { ResumeDialog } from "../controls/pause";
 import { kindOf } from "./incidents";
 
-export type Step = { label: string } & ({ href: string } | { dialog: VNode });
+export type Step = { label: string } & ({ href: string } | { dialog: VNode; icon: IconName });
 
 export function causesIn(deadLetterQueue?: string | null): Step[] {
   if (!deadLetterQueue) return [];
@@ -35,10 +35,10 @@ export function stepsOf(problem: ResourceProblem): Step[] {
     case "inactive-controls":
       return [{ label: "View the tags", href: queueHref(resource, "settings") }];
     case "paused":
-      return [{ label: "Resume", dialog: <ResumeDialog queue={resource} /> }];
+      return [{ label: "Resume", icon: "play", dialog: <ResumeDialog queue={resource} /> }];
     case "limited":
     case "queue-full":
-      return [{ label: "Edit the limits", dialog: <ControlsDialog queue={resource} /> }];
+      return [{ label: "Edit the limits", icon: "sliders", dialog: <ControlsDialog queue={resource} /> }];
     case "expiry-risk":
       return [{ label: "View the settings", href: queueHref(resource, "settings") }];
     case "failing-function":
@@ -64,7 +64,7 @@ export function Steps({ steps }: { steps: Step[] }) {
             <Icon name="right" />
           </a>
         ) : (
-          <Button key={step.label} onClick={() => openDialog(step.dialog)}>
+          <Button key={step.label} icon={step.icon} onClick={() => openDialog(step.dialog)}>
             {step.label}
           </Button>
         ),
