@@ -38,6 +38,9 @@ AREAS = {
         tests=["functions", "runtimes"],
         runs=[["--numprocesses=2"]],
     ),
+    "controls": Area(
+        "pauses, retry delays, limits and the causes of dead letters", tests=["controls"]
+    ),
     "resources": Area(
         "resources files, and the commands that apply and export them",
         crates=["resources"],

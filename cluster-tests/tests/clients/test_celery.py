@@ -11,6 +11,7 @@ from squorum_tests.machines.name_server import NameServer
 from squorum_tests.nodes.cluster import PORT
 from squorum_tests.programs import clients
 from squorum_tests.programs.background import ended_by_a_signal, wait_for
+from squorum_tests.programs.outage import JOBS, Outage
 from squorum_tests.programs.stream import Stream, two_deaths
 from squorum_tests.sqs import access_keys, encryption
 from squorum_tests.sqs.queue import Queue
@@ -135,6 +136,21 @@ def test_two_deaths(cluster, variables, tmp_path):
         for line in lines_of(tmp_path / "worker.log"):
             if "ERROR" in line or "reconnect" in line.lower():
                 print(line)
+
+
+@pytest.mark.long("the handler fails for a minute")
+def test_a_retry_delay_outlasts_an_outage(python, node, unique, variables, tmp_path):
+    outage = Outage(node, unique(), tmp_path)
+    names = [queue.name for queue in outage.queues]
+    given = variables(node.place.host, node.port, names[0]) | outage.variables
+    command = [python, "-m", "celery", "--app", "outage", "worker", "--loglevel", "INFO"]
+    command += ["--concurrency", "2", "--queues", ",".join(names)]
+    send = f"[store.apply_async([n], queue=q) for q in {names} for n in range({JOBS})]"
+    environment = clients.environment(node.endpoint, **given)
+    with ended_by_a_signal(command, DIRECTORY, environment, tmp_path / "worker.log", " ready."):
+        program = [python, "-c", f"from outage import store; {send}"]
+        clients.run(program, node.endpoint, DIRECTORY, **given)
+        outage.judge("timed-out")
 
 
 def lines_of(path: Path) -> list[str]:

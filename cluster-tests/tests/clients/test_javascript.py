@@ -5,6 +5,8 @@ import json
 import pytest
 
 from squorum_tests.programs import clients, tour
+from squorum_tests.programs.background import ended_by_a_signal
+from squorum_tests.programs.outage import JOBS, Outage
 from squorum_tests.programs.stream import leaves_a_node_that_hangs, survives_two_deaths
 
 pytestmark = pytest.mark.timeout(900)
@@ -34,6 +36,18 @@ def test_sqs_consumer_by_batches(node, queue):
     said = json.loads(clients.run(["node", "batches.js", made.url], node.endpoint, DIRECTORY))
     assert said == {"handled": JOBS_ONCE, "errors": []}
     assert made.counters() == (0, 0, 0)
+
+
+@pytest.mark.long("the handler fails for a minute")
+def test_a_retry_delay_outlasts_an_outage(node, unique, tmp_path):
+    outage = Outage(node, unique(), tmp_path)
+    command = ["node", "outage.js", *(queue.url for queue in outage.queues)]
+    environment = clients.environment(node.endpoint, **outage.variables)
+    with ended_by_a_signal(command, DIRECTORY, environment, tmp_path / "consumer.log", "ready"):
+        for queue in outage.queues:
+            for number in range(JOBS):
+                queue.send(str(number))
+        outage.judge("returned")
 
 
 @pytest.mark.every_client

@@ -18,7 +18,7 @@ from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.signatures import Request, Signer
 from squorum_tests.sqs.topic import Topic, envelope_in
 
-PEEKS = {"/queues/{account}/{name}/messages", "/queues/{account}/{name}/groups"}
+PEEKS = {f"/queues/{{account}}/{{name}}/{it}" for it in ("messages", "groups", "causes")}
 PRIVILEGED = {"/access", "/backup/chunk", "/backup/chunks", "/restore"}
 QUERIES = {
     "/status/queue": (("name", "jobs.fifo"),),
@@ -45,7 +45,7 @@ class OnCall:
         return done.stdout
 
     def admin(self, method: str, route: str, account: str = ACCOUNT):
-        name = "events" if route.startswith("/topics") else "jobs.fifo"
+        name = {"topics": "events", "functions": "f"}.get(route.split("/")[1], "jobs.fifo")
         path, host = route.format(account=account, name=name), f"127.0.0.1:{self.node.admin_port}"
         body = json.dumps({"message": "m"}).encode() if method == "POST" else b""
         headers = {"content-type": "application/json"}

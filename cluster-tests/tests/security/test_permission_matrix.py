@@ -19,6 +19,7 @@ from squorum_tests.programs.oidc_issuer import Issuer
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
 from squorum_tests.sqs.client import ACCOUNT
+from squorum_tests.sqs.controls import control_tags
 from squorum_tests.sqs.declared import IAM_VALUES, admin_routes, declared_actions
 from squorum_tests.sqs.every_action import as_form, calls, json_call, query_call
 from squorum_tests.sqs.identities import new_user, set_policy
@@ -248,6 +249,15 @@ def test_sqs(matrix):
         m.check(case)
     tagged = json_call(m.host, "CreateQueue", {"QueueName": "tagged", "tags": TAG})
     m.check(Case("CreateQueue with tags", tagged, ["sqs:CreateQueue", "sqs:TagQueue"]))
+    url, controls = m.new_queue("controlled").url, control_tags(paused="true")
+    # Like the attributes of a new queue, its controls need no permission of their own.
+    paused = json_call(m.host, "CreateQueue", {"QueueName": "paused", "tags": controls})
+    m.check(Case("CreateQueue with a control", paused, ["sqs:CreateQueue", "sqs:TagQueue"]))
+    changes = {"TagQueue": {"Tags": controls}, "UntagQueue": {"TagKeys": list(controls)}}
+    for action, parameters in changes.items():
+        request = json_call(m.host, action, {"QueueUrl": url, **parameters})
+        needs = [f"sqs:{action}", "sqs:SetQueueAttributes"]
+        m.check(Case(f"{action} with a control", request, needs, True, m.queue_policy(url)))
     assert m.wrong == []
 
 
@@ -548,9 +558,12 @@ ADMIN = {
     ("POST", "/queues/{account}/{name}/messages/release"): "PeekMessages",
     ("POST", "/queues/{account}/{name}/messages/redrive"): "PeekMessages",
     ("GET", "/queues/{account}/{name}/groups"): "PeekMessages",
+    ("GET", "/queues/{account}/{name}/causes"): "PeekMessages",
     ("GET", "/topics"): "GetStatus",
     ("GET", "/topics/{account}/{name}"): "GetStatus",
+    ("GET", "/topics/{account}/{name}/history"): "GetStatus",
     ("GET", "/functions"): "GetStatus",
+    ("GET", "/functions/{name}/history"): "GetStatus",
     ("GET", "/policy/explain"): "ExplainPolicy",
     ("GET", "/keys"): "GetStatus",
     ("POST", "/keys"): "RotateKeys",
