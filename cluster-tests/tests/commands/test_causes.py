@@ -58,6 +58,12 @@ def test_two_commands_redrive_the_most_common_cause(shell, queue):
     assert dead.counters() == (1, 0, 0)
 
 
+def test_the_backlog_of_an_ordinary_queue_is_not_offered_for_deletion(shell, queue):
+    jobs = queue()
+    jobs.send()
+    assert "is not a dead-letter queue" in shell.error("queue", "causes", jobs.name)
+
+
 def test_a_shared_queue_returns_dead_letters_to_a_queue_and_a_subscription(shell, queue, topic):
     jobs, dead, other = queue(), queue(), queue()
     for target in (dead, other):

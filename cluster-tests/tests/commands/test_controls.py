@@ -2,6 +2,7 @@
 
 from squorum_tests.nodes.released import newest_below
 from squorum_tests.nodes.shell import Shell
+from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import WebEndpoint
 from squorum_tests.sqs.mapping import Mapping, lambda_at
 from squorum_tests.sqs.queue import queue_on
@@ -81,3 +82,5 @@ def test_the_mappings_of_a_function_are_paused_and_resumed(make_node, tmp_path):
         assert enabled() == []
         shell.run("function", "resume", "resize", "--queue", "b", "--endpoint-url", node.endpoint)
         assert enabled() == ["b"]
+        shell.run("queue", "pause", "b")
+        wait_for(lambda: "queue paused" in shell.run("function", "list"))

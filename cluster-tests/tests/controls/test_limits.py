@@ -217,7 +217,7 @@ def test_a_batch_does_not_overfill_a_queue(queue):
     jobs = queue()
     set_controls(jobs, max_messages=4)
     response = jobs.send_batch([{"Id": str(it), "MessageBody": str(it)} for it in range(10)])
-    assert {it["Code"] for it in response["Failed"]} == {FULL}
+    assert {(it["Code"], it["SenderFault"]) for it in response["Failed"]} == {(FULL, False)}
     assert sorted(jobs.all_bodies(wait=0)) == sorted(it["Id"] for it in response["Successful"])
     assert len(response["Successful"]) == 4
 

@@ -5,6 +5,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from botocore.exceptions import ClientError
 
 from squorum_tests.programs.background import wait_for
 from squorum_tests.size import LONG, size
@@ -107,6 +108,14 @@ def test_a_pause_ends_at_its_end_time(node, queue):
     delay_ms = first_receive_ms(jobs.receive_one(wait=20)) - end.timestamp() * 1000
     assert 0 <= delay_ms < (RESUME_MS_MAX if LONG else 15_000)
     assert controls_of(node, jobs) == {}
+
+
+def test_a_mistyped_end_time_does_not_resume_the_queue(node, queue):
+    jobs = queue()
+    set_controls(jobs, paused="true")
+    with pytest.raises(ClientError, match="The end of the pause is in the past"):
+        set_controls(jobs, paused="2017-01-03T18:00:00Z")
+    assert controls_of(node, jobs) == {"paused": "true"}
 
 
 def test_messages_in_flight_can_still_be_finished(fifo):

@@ -25,7 +25,8 @@ const PROBLEMS = {
   idle: "idle",
 };
 
-export function statusOfDelivery({ state }: Delivery): Status {
+export function statusOfDelivery({ state, is_queue_paused: isQueuePaused }: Delivery): Status {
+  if (state === "running" && isQueuePaused) return { label: "queue paused", tone: "warning" };
   return { label: state === "disabled" ? "paused" : state, tone: TONES[state] };
 }
 

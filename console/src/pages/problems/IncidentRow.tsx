@@ -16,7 +16,8 @@ export function IncidentRow({ incident }: { incident: Incident }) {
   const sinceMs = Math.min(...incident.map(({ since_ms }) => since_ms));
   // Dead letters record what failed, so they are the quickest way to the cause of the other problems.
   const held = incident.find((problem) => kindOf(problem) === "holds-dead-letters");
-  const [step] = [held ?? worst, ...incident].flatMap(stepsOf);
+  const first = kindOf(worst) === "paused" ? worst : (held ?? worst);
+  const [step] = [first, ...incident].flatMap(stepsOf);
   return (
     <li class="incident">
       <div class={`incident-line ${tone}`}>

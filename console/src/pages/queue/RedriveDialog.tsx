@@ -73,7 +73,7 @@ function TaskProgress({ queue }: { queue: Resource }) {
           {!hasEnded && (
             <p>
               {task ? `Moved ${count(moved)} of ${plural(total, "message")}.` : "The redrive has started."} It
-              continues if you close this dialog.
+              continues if you close this dialog, and it waits while a destination is full.
             </p>
           )}
         </div>

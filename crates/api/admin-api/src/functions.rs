@@ -79,6 +79,9 @@ pub struct TriggerDetails {
 pub struct Delivery {
     /// Whether messages are being delivered.
     pub state: DeliveryState,
+    /// Whether the queue of a mapping is paused. No calls are made then, whatever the state.
+    #[serde(default)]
+    pub is_queue_paused: bool,
     /// The ID of the node that makes the calls. Null if there is none.
     pub runner: Option<String>,
     /// The number of messages that have not been delivered yet, including those in flight.

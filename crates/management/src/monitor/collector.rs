@@ -41,6 +41,7 @@ pub(super) struct Collector {
     /// The time at which each failing job was first reported. An idle job has no other start time.
     job_onsets: BTreeMap<String, u64>,
     previous: Timestamp,
+    first: Option<Timestamp>,
 }
 
 impl Collector {
@@ -57,6 +58,7 @@ impl Collector {
         self.members.update(responses, started_at);
         self.update_catalog(gateway, freshness)?;
         let (now, messages) = (gateway.groups.meta.wall(), survey.messages);
+        let first = *self.first.get_or_insert(now);
         let failing_jobs = self.failing_jobs(&messages, now);
         let mappings = failing_jobs.iter().filter(|job| !job.queue_arn.is_empty());
         let mappings = BTreeMap::from_iter(mappings.map(|job| (QueueId(job.queue), job)));
@@ -83,6 +85,7 @@ impl Collector {
                 dead_letters,
                 failing_mapping: mappings.get(&id).copied(),
                 previous: self.previous,
+                first,
                 now,
             });
             carry_onsets(id, &mut problems, &self.onsets, &mut onsets);

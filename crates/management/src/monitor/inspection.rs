@@ -71,7 +71,9 @@ impl Inspections {
     /// suspicious.
     fn choose(&mut self, survey: &Survey) -> Vec<QueueId> {
         let slow = survey.messages.iter().filter(|(queue, messages)| {
+            // A message in its retry delay counts as delayed, and can block visible ones.
             let was_received = messages.in_flight > 0
+                || (messages.delayed > 0 && messages.visible > 0)
                 || self
                     .get(**queue)
                     .is_some_and(|it| !it.unfinished.is_empty());

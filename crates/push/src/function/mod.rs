@@ -73,6 +73,16 @@ impl From<String> for Failure {
 }
 
 impl Failure {
+    /// Describes an error response. Its cause starts with the status alone, so that a table with
+    /// narrow columns still shows some of the body.
+    pub(crate) fn of_response(reason: String, status: StatusCode, body: &[u8]) -> Failure {
+        let quoted = Failure::quoting(format!("HTTP {}", status.as_u16()), body);
+        Failure {
+            details: Some(quoted.details.unwrap_or_else(|| format!("HTTP {status}"))),
+            reason,
+        }
+    }
+
     /// Adds the start of a response, or the message of an error, to the text of the cause.
     pub(crate) fn quoting(reason: String, response: &[u8]) -> Failure {
         let start = String::from_utf8_lossy(&response[..response.len().min(TEXT_BYTES_MAX)]);

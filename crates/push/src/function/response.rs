@@ -58,7 +58,7 @@ pub(super) fn interpret(function: &FunctionSettings, response: Response<Bytes>) 
         _ => false,
     };
     if !is_unavailable {
-        return Outcome::Failed(Failure::quoting(reason, &body));
+        return Outcome::Failed(Failure::of_response(reason, head.status, &body));
     }
     let seconds = header(&head, RETRY_AFTER.as_str()).and_then(|value| value.parse().ok());
     Outcome::Unavailable {
@@ -139,9 +139,7 @@ fn header<'a>(head: &'a Parts, name: &str) -> Option<&'a str> {
 mod tests {
     #![allow(clippy::unwrap_used)]
 
-    use squorum_functions::EndpointUrl;
-
-    use squorum_functions::CallResult;
+    use squorum_functions::{CallResult, EndpointUrl};
 
     use super::*;
 

@@ -1,3 +1,5 @@
+#![allow(clippy::unwrap_used)]
+
 use super::Control::{MaxInFlight, MaxMessages, MaxRate, Paused};
 use super::*;
 

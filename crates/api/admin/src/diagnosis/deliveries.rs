@@ -22,7 +22,8 @@ pub(crate) fn of_job(job: &JobReport) -> Diagnosis {
                 "The last {} calls to {endpoint} have failed. The most recent error was: {}",
                 job.consecutive_failures, job.last_error
             ),
-            "Check that the endpoint is running, and read its log. Calls are retried automatically.",
+            "Check that the endpoint is running, and read its log. Messages that are still waiting \
+             are retried, but dead letters must be redriven.",
         ),
         reason => (
             format!("No calls are made to {endpoint}: {reason}"),

@@ -151,7 +151,11 @@ impl Subject<'_> {
             count(message.delivery.receive_count, "time"),
             self.elapsed(),
         );
-        let next_step = "Inspect that message, and then fix the consumer or delete the message.";
+        let has_retry_delay = self.queue.queue.controls.retry_delay.is_some();
+        let next_step = match has_retry_delay && message.delivery.in_flight_since.is_none() {
+            true => "That message waits for its retry. Inspect it, and then release or delete it.",
+            false => "Inspect that message, and then fix the consumer or delete the message.",
+        };
         self.about(message, cause, next_step)
     }
 

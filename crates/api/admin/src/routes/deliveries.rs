@@ -10,13 +10,14 @@ use squorum_management::QueueMessages;
 use squorum_proto::push::JobReport;
 use squorum_topics::{SubscriptionArn, Topics, delivery_queue};
 use squorum_types::service::ServiceError;
-use squorum_types::{NodeId, QueueArn, QueueId};
+use squorum_types::{NodeId, QueueArn, QueueId, Timestamp};
 
 #[derive(Debug, Default)]
 pub(super) struct Deliveries {
     /// Each job and its runner, keyed by the job's ID.
     jobs: BTreeMap<String, (NodeId, JobReport)>,
     messages: BTreeMap<QueueId, QueueMessages>,
+    now: Timestamp,
 }
 
 impl Deliveries {
@@ -26,6 +27,7 @@ impl Deliveries {
         Deliveries {
             jobs: jobs.map(|job| (job.1.id.clone(), job)).collect(),
             messages: node.monitor.backlogs().await,
+            now: node.gateway().groups.meta.wall(),
         }
     }
 
@@ -50,11 +52,17 @@ impl Deliveries {
             Some(arn) => topics.recipient(&arn).await,
             None => Err(ServiceError::QueueDoesNotExist),
         };
-        let messages = match queue {
+        let queue = match queue {
             Err(ServiceError::QueueDoesNotExist) => None,
-            found => self.messages.get(&found?.id).copied(),
+            found => Some(found?),
         };
-        Ok(describe(self.jobs.get(id), messages.unwrap_or_default()))
+        let messages = queue
+            .as_ref()
+            .and_then(|it| self.messages.get(&it.id).copied());
+        Ok(Delivery {
+            is_queue_paused: queue.is_some_and(|it| it.controls.is_paused_at(self.now)),
+            ..describe(self.jobs.get(id), messages.unwrap_or_default())
+        })
     }
 }
 
@@ -69,6 +77,7 @@ fn describe(job: Option<&(NodeId, JobReport)>, messages: QueueMessages) -> Deliv
     };
     Delivery {
         state,
+        is_queue_paused: false,
         runner,
         backlog: messages.total(),
         oldest_age_seconds: messages.oldest_age.map(|age| age.as_secs()),

@@ -78,6 +78,7 @@ pub(crate) fn sections() -> Vec<(&'static str, Vec<Route>)> {
         ("Monitoring", monitoring()),
         ("Queues", queues()),
         ("Messages", peeking()),
+        ("Causes and message groups", grouping()),
         ("Actions on messages", message_actions()),
         ("Topics and functions", topics()),
         ("Security", security()),
@@ -254,11 +255,17 @@ fn peeking() -> Vec<Route> {
                     can be matched. Specify binary values in base64. Can be repeated."),
             ])
             .response::<MessagesPage>(),
+    ]
+}
+
+#[rustfmt::skip]
+fn grouping() -> Vec<Route> {
+    vec![
         Route::get("/queues/{account}/{name}/causes", Messages(PEEK_MESSAGES), messages::causes)
             .hosts(Hosts::AnyUnlessLoopback)
             .summary("Groups the visible messages of a dead-letter queue by cause.")
             .details("Messages form a group if they have the same source, the same kind of cause and \
-                the same first line of error text, apart from the words that contain a digit. A page \
+                the same error text, apart from stack frames and the words that contain a digit. A page \
                 ends at the time limit or after 200 groups, so keep requesting pages until \
                 `next_token` is null. The request is authorized and audited like a peek.")
             .parameters(QUEUE)

@@ -13,6 +13,9 @@ use super::context::{Context, Queue};
 use super::error::ApiError;
 use super::generated::Action;
 
+/// A short pause may seem to have ended already, if the caller's clock is behind.
+const PAST_END_MS_MAX: u64 = 5 * 60 * 1000;
+
 impl Context<'_> {
     /// Checks the controls among the tags of a `TagQueue` request. Removes the ones that repeat a
     /// stored value but must not take effect.
@@ -36,7 +39,25 @@ impl Context<'_> {
         if tags.keys().any(|key| key.starts_with(PREFIX)) {
             self.call.authorize(permission, &access)?;
         }
-        self.check_controls(tags)
+        self.check_controls(tags)?;
+        let key = Control::Paused.key();
+        let pause = tags.get(&key).filter(|it| stored.get(&key) != Some(it));
+        pause.map_or(Ok(()), |value| self.check_pause_end(value))
+    }
+
+    /// Rejects an end time in the past, because a mistyped date would resume a paused queue.
+    fn check_pause_end(&self, value: &str) -> Result<(), ApiError> {
+        let mut controls = Controls::default();
+        let end = controls
+            .set(Control::Paused, value)
+            .ok()
+            .and(controls.paused_until);
+        if end.is_some_and(|end| self.service.now().ms_since(end) > PAST_END_MS_MAX) {
+            let reason =
+                "The end of the pause is in the past. To resume the queue, set the tag to false.";
+            return Err(ApiError::invalid(value, "Tags", reason.to_owned()));
+        }
+        Ok(())
     }
 
     /// Checks that the caller may turn off the controls that an `UntagQueue` request names.
@@ -93,7 +114,8 @@ impl Context<'_> {
     fn check_control(&self, key: &str, value: &str) -> Result<(), ApiError> {
         if let Err(error) = Controls::default().set_tag(key, value) {
             let reason = format!("The tag {key} {error}.");
-            return Err(ApiError::invalid(value, "Tags", reason));
+            let invalid = Control::from_key(key).map_or(key, |_| value);
+            return Err(ApiError::invalid(invalid, "Tags", reason));
         }
         match Feature::Controls.is_enabled_at(self.service.feature_level()) {
             true => Ok(()),

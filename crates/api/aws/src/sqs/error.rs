@@ -415,9 +415,10 @@ impl ApiError {
         }
     }
 
-    /// Returns `true` if the error was caused by the client.
+    /// Returns `true` if the error was caused by the client. Producers discard the batch entries for
+    /// which this holds, so a full queue must not count.
     pub(crate) fn is_sender_fault(&self) -> bool {
-        self.shape().http_status() < 500
+        self.shape().http_status() < 500 && !matches!(self, ApiError::QueueFull { .. })
     }
 
     /// Encodes the error as a response. This is also used when we cannot tell which service a

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use squorum_queue::UnfinishedMessage;
 use squorum_types::controls::{Controls, UNTIL_RESUMED};
 
-use super::{Evidence, Found, Problem, Redrive};
+use super::{Evidence, Found, Problem, Redrive, WAIT_MAX};
 
 /// Consumers that use this many tenths of a limit are considered to be held back by it.
 const LIMITED_TENTHS: u64 = 8;
@@ -79,9 +80,16 @@ impl Evidence<'_> {
         let is_near = |used: u64, limit: u64| used >= limit * LIMITED_TENTHS / 10;
         let received = self.traffic.received.messages_last_minute;
         let is_busy = received > 0 || self.messages.in_flight > 0;
-        (limits.rate).is_some_and(|rate| is_near(received, rate.per_hour() / 60))
+        let is_undercounted = received > 0 && self.first > self.ago(WAIT_MAX);
+        (limits.rate).is_some_and(|it| is_undercounted || is_near(received, it.per_hour() / 60))
             || (limits.in_flight_max)
                 .is_some_and(|max| is_busy && is_near(self.messages.in_flight, max.into()))
+    }
+
+    /// Returns `true` if a message may be waiting for the end of its retry delay.
+    pub(super) fn may_be_waiting(&self, message: &UnfinishedMessage) -> bool {
+        let has_waiting = self.controls().retry_delay.is_some() && self.messages.delayed > 0;
+        has_waiting && message.in_flight_since.is_none()
     }
 
     fn controls(&self) -> &Controls {

@@ -39,6 +39,8 @@ pub(super) struct Evidence<'a> {
     /// The time of the previous diagnosis, or 0 if there was none. A problem that is new must have
     /// begun after that time.
     pub(super) previous: Timestamp,
+    /// The time of this node's first diagnosis. Traffic from before it may not have been counted.
+    pub(super) first: Timestamp,
     pub(super) now: Timestamp,
 }
 
@@ -109,7 +111,7 @@ impl Evidence<'_> {
         let message = self.worst(|it| {
             let is_retried = it.receive_count >= SUSPECT_RECEIVES && self.is_retried_indefinitely();
             let is_overdue = self.is_overdue(it.first_received_at)
-                && (it.in_flight_since.is_some() || self.is_polled());
+                && (it.in_flight_since.is_some() || self.is_polled() || self.may_be_waiting(it));
             let is_held_back = self.is_paused() && it.in_flight_since.is_none();
             it.blocked_messages > 0 && (is_retried || is_overdue) && !is_held_back
         })?;
@@ -155,6 +157,10 @@ impl Evidence<'_> {
     fn waiting(&self) -> Found {
         let age = self.messages.oldest_age.filter(|age| *age >= WAIT_MAX)?;
         if self.messages.visible == 0 || self.entry.is_dead_letter_queue || self.is_paused() {
+            return None;
+        }
+        let mut stuck = self.unfinished.iter().map(|it| &it.delivery);
+        if stuck.any(|it| it.blocked_messages > 0 && self.may_be_waiting(it)) {
             return None;
         }
         // The age of a message that keeps failing says nothing about the others. They are a backlog

@@ -35,6 +35,7 @@ struct Queue {
     unfinished: Vec<StuckMessage>,
     processing_time: Duration,
     expired: Option<Expiry>,
+    uptime_seconds: u64,
 }
 
 impl Queue {
@@ -66,6 +67,7 @@ impl Queue {
             unfinished: Vec::new(),
             processing_time: WAIT_MAX,
             expired: None,
+            uptime_seconds: 1_000,
         }
     }
 
@@ -113,6 +115,7 @@ impl Queue {
             dead_letters: 0,
             failing_mapping: None,
             previous: seconds_ago(5),
+            first: seconds_ago(self.uptime_seconds),
             now: NOW,
         });
         let describe = |it: Diagnosis| {
@@ -226,6 +229,9 @@ fn a_pause_or_a_limit_is_reported_instead_of_the_consumers() {
     let limited = |received| backlog().with(Control::MaxRate, "1/s").receiving(received);
     assert_eq!(limited(58).problems(), ["Limited 100"]);
     assert_eq!(limited(10).problems(), ["Backlog 100"]);
+    let mut restarted = limited(10);
+    restarted.uptime_seconds = 10;
+    assert_eq!(restarted.problems(), ["Limited 100"]);
     let busy = Queue::new(500, 5, 100).with(Control::MaxInFlight, "5");
     assert_eq!(busy.problems(), ["Limited 100"]);
     let full = Queue::new(5, 0, 1).with(Control::MaxMessages, "5");
@@ -233,6 +239,18 @@ fn a_pause_or_a_limit_is_reported_instead_of_the_consumers() {
     let mut unmapped = backlog();
     unmapped.entry.paused_mapping = Some("function".to_owned());
     assert_eq!(unmapped.problems(), ["MappingPaused 100"]);
+}
+
+#[test]
+fn a_group_that_waits_for_a_retry_is_not_blamed_on_the_consumers() {
+    let queue = Queue::new(2, 0, 70).holding(1, [70, 70], 2);
+    let mut queue = queue.with(Control::RetryDelay, "min=10m max=10m");
+    (
+        queue.messages.delayed,
+        queue.unfinished[0].delivery.in_flight_since,
+    ) = (1, None);
+    assert_eq!(queue.problems(), ["BlockedGroup 70"]);
+    assert_eq!(queue.receiving(0).problems(), ["BlockedGroup 70"]);
 }
 
 #[test]

@@ -270,12 +270,12 @@ impl Gateway {
             results.push(match message.check(&queue, now) {
                 Ok(()) => {
                     let sent = sent.next().ok_or_else(result_count_mismatch)?;
-                    match queue.controls.limits.messages_max {
-                        Some(limit) if sent.is_refused => Err(MessageError::QueueFull {
+                    match sent.is_refused {
+                        true => Err(MessageError::QueueFull {
                             queue: queue.name.clone(),
-                            limit,
+                            limit: queue.controls.limits.messages_max.unwrap_or_default(),
                         }),
-                        _ => Ok(SentMessage {
+                        false => Ok(SentMessage {
                             id: reported_id(message.id, sent)?,
                             sequence_number: fifo.then(|| sequence_number(sent.seq)),
                         }),

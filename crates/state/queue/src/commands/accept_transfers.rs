@@ -134,8 +134,8 @@ pub(super) fn deliver<T: Txn>(
         shard.discards.queue_deleted += 1;
         return Ok(());
     };
-    // Add the `addressee` and the `cause` by appending them to the encoded envelope. Protobuf merges the fields
-    // of concatenated messages, so we don't need to decode the envelope.
+    // Add the `addressee` and the `cause` by appending them to the encoded envelope. Protobuf merges
+    // the fields of concatenated messages, so we don't need to decode the envelope.
     let label = MessageEnvelope {
         addressee: Some(Addressee {
             subscription: recipient.subscription.clone(),

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use squorum_admin_api::functions::{Delivery, FunctionList, Trigger, TriggerKind};
+use squorum_admin_api::functions::{Delivery, DeliveryState, FunctionList, Trigger, TriggerKind};
 use squorum_client::admin::AdminClient;
 use squorum_client::output::{Output, OutputArguments, json_line, print_result, render};
 use squorum_client::transport::TIMEOUT;
@@ -84,7 +84,7 @@ fn triggers_table(all: &FunctionList, nodes: &NodeNames) -> String {
             table.add_row([
                 function.name.as_str(),
                 &source(&details.trigger),
-                delivery.state.as_str(),
+                state(delivery),
                 delivery.runner.as_deref().map_or("-", |id| nodes.get(id)),
                 &delivery.backlog.to_string(),
                 &oldest_age(delivery),
@@ -106,6 +106,13 @@ fn source(trigger: &Trigger) -> String {
         (Some((_, name)), TriggerKind::Mapping) => format!("queue {name}"),
         (Some((_, name)), TriggerKind::Subscription) => format!("topic {name}"),
         (None, _) => trigger.source.clone(),
+    }
+}
+
+fn state(delivery: &Delivery) -> &str {
+    match delivery.state {
+        DeliveryState::Running if delivery.is_queue_paused => "queue paused",
+        state => state.as_str(),
     }
 }
 

@@ -9,7 +9,9 @@ use squorum_admin_api::message_actions::{
 use squorum_admin_api::messages::{Message, MessageState};
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
+use squorum_client::output::complain;
 use squorum_client::transport::TIMEOUT;
+use squorum_types::printable::line;
 
 use super::select::{Selected, Selection};
 use crate::backoff::Backoff;
@@ -144,6 +146,7 @@ impl Action {
     ) -> Result<(), RequestError> {
         let path = self.queue.path(&format!("/messages/{}", self.verb.name()));
         let (mut pending, mut backoff) = (Vec::from_iter(0..batch.len()), Backoff::new());
+        let mut has_explained = false;
         loop {
             let request = MessageSelection {
                 positions: pending
@@ -159,10 +162,14 @@ impl Action {
                         results[*index].update(self.verb, result.outcome, result.reason);
                     }
                     pending = still_pending(results);
-                    if pending.is_empty() {
+                    let Some(first) = pending.first() else {
                         return Ok(());
+                    };
+                    let reason = line(results[*first].reason.as_deref().unwrap_or_default());
+                    if !std::mem::replace(&mut has_explained, true) {
+                        complain(format!("Retrying: {reason}"));
                     }
-                    RequestError::other("the cluster did not confirm the change in time")
+                    RequestError::Other(format!("stopped retrying: {reason}"))
                 }
                 Err(error) if error.is_transient() => {
                     for index in &pending {

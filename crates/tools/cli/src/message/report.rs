@@ -85,7 +85,7 @@ fn next_steps(failures: &[&Outcome]) -> impl Iterator<Item = String> {
         ),
         (
             MessageOutcome::Retry,
-            "Check `squorum status`, and run the command again.",
+            "Run the command again when the problem is solved.",
         ),
     ];
     let steps = steps.into_iter();

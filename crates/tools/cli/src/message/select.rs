@@ -7,6 +7,7 @@ use clap::Args;
 use squorum_admin_api::messages::{LIMIT, Message, MessagesPage};
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
+use squorum_client::output::complain;
 
 use crate::confirm::ConfirmArguments;
 use crate::filter::{ContentFilter, StateFilter};
@@ -157,6 +158,11 @@ pub(super) fn matching(
     if messages.len() >= SELECTED_MAX {
         incomplete = Some(format!(
             "one command handles at most {SELECTED_MAX} messages; run it again"
+        ));
+    }
+    if messages.is_empty() && content.cause.is_some() {
+        complain(format!(
+            "To list the causes and their IDs, run `squorum queue causes {queue}`."
         ));
     }
     // The messages of a FIFO group must be submitted in order, even across requests.

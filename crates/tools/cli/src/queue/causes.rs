@@ -70,6 +70,16 @@ pub(super) fn run(
     }
     let source = target.as_ref().map(|_| named.arn());
     let report = fetch(admin, queue, source.as_deref())?;
+    // A former dead-letter queue can still hold dead letters, which name their source.
+    let has_sources = report
+        .causes
+        .iter()
+        .any(|it| it.source.is_some() || it.last_at_ms.is_some());
+    if target.is_none() && !summary.is_dead_letter_queue && !has_sources {
+        return Err(RequestError::Other(format!(
+            "{queue} is not a dead-letter queue and does not have one"
+        )));
+    }
     output.choose(&report, || {
         render(&report, |report| format(report, queue, now()))
     })

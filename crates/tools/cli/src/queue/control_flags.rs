@@ -20,7 +20,7 @@ pub(super) struct ControlArguments {
     #[arg(help_heading = HEADING)]
     max_rate: Option<Change>,
 
-    /// Maximum number of messages in flight, up to 120,000, or off
+    /// Maximum number of messages in flight, up to 120000, or off
     #[arg(long, value_name = "N", value_parser = parser(Control::MaxInFlight))]
     #[arg(help_heading = HEADING)]
     max_in_flight: Option<Change>,

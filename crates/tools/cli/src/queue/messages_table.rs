@@ -55,7 +55,7 @@ fn messages(all: &[Message], now: Timestamp) -> String {
         table.add_row(cells);
     }
     let mut text = table::text(&table);
-    // The table has room for only the start of an error.
+    // Only the start of an error fits into the table.
     if let [only] = all {
         text.extend(cause_of(only).map(|cause| format!("Cause: {cause}\n")));
     }

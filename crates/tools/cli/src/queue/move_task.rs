@@ -1,6 +1,6 @@
 //! Follows and cancels the move task of a dead-letter queue.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -14,6 +14,10 @@ use crate::resource::Resource;
 use crate::signals;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// The time without progress after which the command explains what a task may be waiting for.
+const STALL: Duration = Duration::from_secs(5);
+const STALLED: &str = "No messages are moving. A redrive waits while a destination is at its \
+    max-messages or its storage quota, or is unavailable. `squorum status` reports such problems.";
 /// The number of tasks that a queue remembers.
 const TASKS_MAX: usize = 10;
 
@@ -114,6 +118,7 @@ pub(super) fn follow(
 
 fn wait(connection: &Connection, queue: &Resource) -> Result<Task, RequestError> {
     let (mut progress, mut started_at) = (Progress::new("Moved"), None);
+    let (mut moved, mut moved_at) = (0, Some(Instant::now()));
     loop {
         let task = retry(|| find(connection, queue, started_at))?;
         let task = task.ok_or_else(|| RequestError::other("the task is no longer listed"))?;
@@ -121,6 +126,11 @@ fn wait(connection: &Connection, queue: &Resource) -> Result<Task, RequestError>
             return Ok(task);
         }
         started_at = Some(task.started_timestamp);
+        if task.moved > moved {
+            (moved, moved_at) = (task.moved, moved_at.map(|_| Instant::now()));
+        } else if moved_at.take_if(|it| it.elapsed() >= STALL).is_some() {
+            complain(STALLED);
+        }
         progress.set(task.moved, task.to_move);
         std::thread::sleep(POLL_INTERVAL);
     }

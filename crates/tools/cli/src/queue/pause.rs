@@ -19,6 +19,7 @@ const EXAMPLES: &str = "\
 Examples:
   squorum queue pause jobs
   squorum queue pause jobs --for 10m";
+const EXPIRY: &str = "Its messages still expire.";
 
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
@@ -58,8 +59,13 @@ pub(super) fn pause(
     };
     let document = json!({"QueueArn": queue.arn(), "Controls": controls::document(&changes)});
     output.choose(&document, || match length_ms {
-        Some(ms) => format!("{verb} {queue} for {}, until {text}.", duration(ms)),
-        None => format!("{verb} {queue}. To resume it, run `squorum queue resume {queue}`."),
+        Some(ms) => format!(
+            "{verb} {queue} for {}, until {text}. {EXPIRY}",
+            duration(ms)
+        ),
+        None => {
+            format!("{verb} {queue}. {EXPIRY} To resume it, run `squorum queue resume {queue}`.")
+        }
     })
 }
 

@@ -126,7 +126,7 @@ impl Client {
     ) -> Result<T, CallError> {
         let mut request = Request::post("/");
         if let Some(error) = error {
-            request = request.header(ERROR_HEADER, percent_encode(error).to_string());
+            request = request.header(ERROR_HEADER, percent_encode(error));
         }
         let request = request
             .header(CONTENT_TYPE, "application/x-amz-json-1.0")

@@ -18,7 +18,7 @@ const GROUPS_MAX: usize = 200;
 /// Number of messages to read at a time. Each can start a group.
 const BATCH_SIZE: usize = 500;
 /// Only this many words of an error decide its group.
-const WORDS_MAX: usize = 24;
+const WORDS_MAX: usize = 48;
 const ID_DIGITS: usize = 10;
 
 pub(super) async fn read(
@@ -92,18 +92,39 @@ pub(super) fn is_group_id(text: &str) -> bool {
             .all(|it| matches!(it, b'0'..=b'9' | b'a'..=b'f'))
 }
 
-/// Returns the words of an error's first line. Words with a digit are masked, because they are usually
-/// IDs, times or addresses. An HTTP status is kept.
+/// Returns the first words of an error, without its stack frames and with its variable words masked.
 fn pattern(text: &str) -> String {
-    let line = text.trim_start().lines().next().unwrap_or_default();
-    let words = line.split(|it: char| !it.is_alphanumeric() && !"-_".contains(it));
+    let lines = text.trim_start().lines().filter(|it| !is_stack_frame(it));
     let (mut kept, mut previous) = (Vec::new(), "");
-    for word in words.filter(|word| !word.is_empty()).take(WORDS_MAX) {
-        let is_variable = word.contains(|it: char| it.is_ascii_digit()) && previous != "HTTP";
-        kept.push(if is_variable { "#" } else { word });
+    for word in lines.flat_map(words).take(WORDS_MAX) {
+        let is_masked = is_variable(word) && previous != "HTTP";
+        kept.push(if is_masked { "#" } else { word });
         previous = word;
     }
     kept.join(" ")
+}
+
+/// Returns `true` for an indented line, unless it is part of a JSON or HTML document.
+fn is_stack_frame(line: &str) -> bool {
+    line.starts_with([' ', '\t']) && !line.trim_start().starts_with(['"', '<'])
+}
+
+/// Splits a line into words. A word also ends where ASCII text does, because some languages have no
+/// spaces around a number.
+fn words(line: &str) -> impl Iterator<Item = &str> {
+    let words = line.split(|it: char| !it.is_alphanumeric() && !"-_".contains(it));
+    let runs = words.flat_map(|it| it.as_bytes().chunk_by(|a, b| a.is_ascii() == b.is_ascii()));
+    runs.filter_map(|run| str::from_utf8(run).ok())
+}
+
+/// Returns `true` for a word with a digit, which is usually an ID, a time or an address. A name such as
+/// `EC2` is an exception.
+fn is_variable(word: &str) -> bool {
+    let is_name = |(last, rest): (&u8, &[u8])| {
+        last.is_ascii_digit() && !rest.is_empty() && rest.iter().all(u8::is_ascii_uppercase)
+    };
+    word.contains(|it: char| it.is_ascii_digit())
+        && !word.as_bytes().split_last().is_some_and(is_name)
 }
 
 fn source_of(message: &PeekedMessage) -> Option<DeadLetterSource> {
@@ -150,6 +171,7 @@ mod tests {
     #[test]
     fn errors_that_differ_only_in_ids_have_the_same_pattern() {
         let same = [
+            ("注文1は無効", "注文22は無効"),
             (
                 "order 17 not found\n  at a.js",
                 "order 4711 not found\n  at b.js",
@@ -164,7 +186,14 @@ mod tests {
         }
         let different = [
             ("KeyError: 'email'", "KeyError: 'name'"),
-            ("responded with HTTP 520", "responded with HTTP 521"),
+            ("HTTP 520: failed", "HTTP 521: failed"),
+            ("S3 failed", "EC2 failed"),
+            ("注文1は無効", "住所2がない"),
+            ("{\n  \"error\": \"down\"\n}", "{\n  \"error\": \"full\"\n}"),
+            (
+                "Traceback:\n  File a\nKeyError",
+                "Traceback:\n  File a\nValueError",
+            ),
         ];
         for (one, other) in different {
             assert_ne!(pattern(one), pattern(other));

@@ -1,4 +1,4 @@
-//! Judges the committed history of a queue with a model of its messages. The model knows nothing about
+//! Checks the committed history of a queue with a model of its messages. The model knows nothing about
 //! the ledger, its loans or its reports.
 
 use std::collections::BTreeMap;
