@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use rocksdb::DB;
+use rocksdb::properties::NUM_RUNNING_COMPACTIONS;
 use squorum_store::{Row, Scrubbed, Scrubber, StoreError};
 
 use crate::Options;
@@ -105,6 +106,12 @@ fn open_read_only(database: &Database) -> Result<DB, StoreError> {
         StoreError::Incompatible { reason, .. } => StoreError::Corruption(reason),
         error => error,
     })?;
+    // A compaction removes its input files from the manifest before the database stops listing them,
+    // and syncs the manifest in between. The comparison is then left to the next instance.
+    let compactions = database.property_int_value(NUM_RUNNING_COMPACTIONS);
+    if compactions.map_err(store_error)? > Some(0) {
+        return Ok(instance);
+    }
     // A truncated manifest is valid, but describes an earlier state.
     let (listed, after) = (names(&instance)?, names(database)?);
     match before.intersection(&after).find(|it| !listed.contains(*it)) {
