@@ -82,6 +82,7 @@ def test_functions_are_listed_without_their_passwords(node, web):
     }
     url = with_password(web.url, "****") + "/unused"
     settings = {"url": url, "format": "http", "timeout_seconds": 30, "concurrency": 10}
+    assert set(listed["unused"].pop("last_minute").values()) == {0}
     assert listed["unused"] == {"name": "unused", "settings": settings, "triggers": []}
     assert row(run(node, "function", "list"), "unused").split() == [
         "unused",
