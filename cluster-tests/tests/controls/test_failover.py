@@ -109,6 +109,10 @@ def test_a_new_leader_continues_with_the_same_controls(cluster, queue):
 @pytest.mark.long("a runner saves its state at most once a minute")
 def test_a_failing_webhook_stays_failing_when_its_runner_is_killed(cluster, topic, route):
     """The next attempt is far away, so the new runner cannot learn of the failure by itself."""
+    # A runner needs two seconds to save a new failure, so the job must not move before the kill.
+    leads = None
+    while leads != (leads := [it["leads"] for it in cluster.nodes[0].status()["nodes"]]):
+        time.sleep(CALM_SECONDS)
     policy = retries(10, delay=300, numNoDelayRetries=3)
     hook = WebSubscriber(topic, route(), DeliveryPolicy=policy).confirm()
     hook.answer(Response(503))
@@ -122,6 +126,7 @@ def test_a_failing_webhook_stays_failing_when_its_runner_is_killed(cluster, topi
     wait_for(lambda: subscription(cluster.nodes[0])["problem"] == "failing")
     time.sleep(65)
     before = subscription(cluster.nodes[0])["delivery"]
+    assert before["state"] == "failing"
     dying = cluster.index_of(before["runner"])
     cluster.kill(dying)
     survivor = cluster.nodes[cluster.others(dying)[0]]
