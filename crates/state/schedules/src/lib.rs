@@ -1,0 +1,1 @@
+//! Schedules of the EventBridge Scheduler API. This crate performs no I/O.
