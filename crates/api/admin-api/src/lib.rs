@@ -21,6 +21,7 @@ pub mod rebalance;
 pub mod recovery;
 mod renamed;
 pub mod restore;
+pub mod schedules;
 pub mod scrub;
 pub mod session;
 pub mod status;
