@@ -41,6 +41,11 @@ AREAS = {
     "controls": Area(
         "pauses, retry delays, limits and the causes of dead letters", tests=["controls"]
     ),
+    "schedules": Area(
+        "the Scheduler API, including node kills and a million schedules",
+        crates=["schedules"],
+        tests=["schedules"],
+    ),
     "resources": Area(
         "resources files, and the commands that apply and export them",
         crates=["resources"],

@@ -31,7 +31,11 @@ IAM_VALUES: dict[str, object] = {
 
 def declared_actions(service: str) -> set[str]:
     """Returns the variants of the enum that lists the actions of a service."""
-    special = {"sqs": "sqs/generated/names.rs", "lambda": "lambda/route.rs"}
+    special = {
+        "sqs": "sqs/generated/names.rs",
+        "lambda": "lambda/route.rs",
+        "scheduler": "scheduler/route.rs",
+    }
     source = special.get(service, f"{service}/generated.rs")
     text = (ROOT / "crates/api/aws/src" / source).read_text()
     return set(re.findall(r"\w+", text.split("enum Action {")[1].split("}")[0]))

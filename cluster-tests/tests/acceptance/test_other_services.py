@@ -36,7 +36,6 @@ CALLS = [
     ("secretsmanager", None, "Secrets Manager", "get_secret_value", {"SecretId": "a"}),
     ("cloudformation", None, "CloudFormation", "list_stacks", {}),
     ("ec2", None, "EC2", "describe_regions", {}),
-    ("scheduler", None, "Scheduler", "list_schedules", {}),
     ("route53", None, "Route", "list_hosted_zones", {}),
 ]
 

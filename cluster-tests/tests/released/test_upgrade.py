@@ -19,7 +19,13 @@ from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import READY_DEADLINE_SECONDS, Cluster
 from squorum_tests.nodes.digest_watch import DigestWatch
 from squorum_tests.nodes.leaders import settled, wait_for_leader
-from squorum_tests.nodes.released import FEATURE_LEVEL, RELEASES, TOPICS_LEVEL, Release
+from squorum_tests.nodes.released import (
+    FEATURE_LEVEL,
+    RELEASES,
+    SCHEDULES_LEVEL,
+    TOPICS_LEVEL,
+    Release,
+)
 from squorum_tests.nodes.replicas import wait_until_equal, wait_until_voters
 from squorum_tests.nodes.securing import root_keys, secure
 from squorum_tests.reports.figures import Figures
@@ -27,8 +33,9 @@ from squorum_tests.size import seed, size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ANY
 from squorum_tests.sqs.client import ACCOUNT
-from squorum_tests.sqs.queue import code_of
-from squorum_tests.sqs.topic import Topic, sns_at
+from squorum_tests.sqs.queue import code_of, queue_on
+from squorum_tests.sqs.schedule import FUTURE, Group, fails, scheduler_at, take_one
+from squorum_tests.sqs.topic import Topic, queue_arn, sns_at
 from squorum_tests.variants import long_variant
 from squorum_tests.workloads.continuity import Period
 from squorum_tests.workloads.profile import Profile
@@ -162,6 +169,24 @@ def check_mixed_cluster(cluster: Cluster, release: Release) -> None:
     assert cluster.nodes[0].status()["feature_level"] == release.feature_level
     error = code_of(lambda: Topic(sns_at(cluster.endpoints[0]), "t"))
     assert error == ("InvalidState" if release.feature_level < TOPICS_LEVEL else None)
+    check_schedules_are_unavailable(cluster, release)
+
+
+def check_schedules_are_unavailable(cluster: Cluster, release: Release) -> None:
+    if release.feature_level >= SCHEDULES_LEVEL:
+        return
+    api = scheduler_at(cluster.endpoints[0])
+    with fails(pattern="squorum upgrade finish"):
+        Group(api).create("early", queue_arn("reminders"), FUTURE)
+    with fails(pattern="squorum upgrade finish"):
+        Group(api, "early")
+
+
+def check_schedules_run(cluster: Cluster) -> None:
+    reminders = queue_on(cluster.nodes[0], "reminders")
+    for number, endpoint in enumerate(cluster.endpoints):
+        Group(scheduler_at(endpoint), f"group-{number}").create("s", reminders.arn, Input=endpoint)
+        assert take_one(reminders)["Body"] == endpoint
 
 
 def check_late_rollback(cluster: Cluster, release: Release) -> None:
@@ -230,7 +255,9 @@ def test_rollback_before_finish(cluster, release, figures):
 
         for index in range(len(cluster.nodes)):
             restart_with(cluster, index, THIS_BUILD)
+        check_schedules_are_unavailable(cluster, release)
         finish_upgrade(cluster)
+    check_schedules_run(cluster)
     check_late_rollback(cluster, release)
 
 

@@ -26,6 +26,7 @@ from squorum_tests.sqs.identities import new_user, set_policy
 from squorum_tests.sqs.mapping import Mapping, lambda_at, rest_call
 from squorum_tests.sqs.policies import allow, deny, document, trust
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.schedule import FUTURE, Group, definition, new_role, scheduler_at
 from squorum_tests.sqs.signatures import Request, Signer
 from squorum_tests.sqs.topic import Topic, envelope_in
 from squorum_tests.sqs.web_identity import WebRole, trusting
@@ -339,6 +340,48 @@ def test_lambda(matrix):
     assert m.wrong == []
 
 
+def test_scheduler(matrix):
+    """Conditions on the tags of a schedule refer to those of its group."""
+    m = matrix("scheduler")
+    api = scheduler_at(m.node.endpoint, ROOT)
+    group = Group(api, "g", Tags=TAGS)
+    by_name, by_arn = {"Name": "s", "GroupName": "g"}, {"ResourceArn": group.arn}
+    whole = by_name | definition(m.new_queue("q").arn, FUTURE, RoleArn=new_role(m.iam, "r"))
+    asked = {
+        "CreateSchedule": whole,
+        "GetSchedule": by_name,
+        "UpdateSchedule": whole,
+        "ListSchedules": {},
+        "DeleteSchedule": by_name,
+        "CreateScheduleGroup": {"Name": "new"},
+        "GetScheduleGroup": {"Name": "g"},
+        "ListScheduleGroups": {},
+        "TagResource": {**by_arn, "Tags": [{"Key": "a", "Value": "b"}]},
+        "UntagResource": {**by_arn, "TagKeys": ["a"]},
+        "ListTagsForResource": by_arn,
+        "DeleteScheduleGroup": {"Name": "g"},
+    }
+    assert asked.keys() == declared_actions("scheduler")
+    assert asked.keys() == set(api.meta.service_model.operation_names)
+    for action, parameters in asked.items():
+        case = Case(action, rest_call(api, action, **parameters), [f"scheduler:{action}"])
+        if "Target" in parameters:
+            case.needs.append("iam:PassRole")
+            m.expect_denial(case, "a Deny by tag", allow("*"), deny("*", Condition=TAGGED))
+        else:
+            case.is_tagged = bool(parameters) and action != "CreateScheduleGroup"
+        if action == "DeleteScheduleGroup":
+            case.needs.append("scheduler:DeleteSchedule")
+        m.check(case)
+    action = "CreateScheduleGroup"
+    tagged = rest_call(api, action, Name="tagged", Tags=TAGS)
+    m.check(Case(f"{action} with tags", tagged, [f"scheduler:{action}", "scheduler:TagResource"]))
+    assert m.wrong == []
+    # The allowed requests took effect.
+    names = [it["Name"] for it in api.list_schedule_groups()["ScheduleGroups"]]
+    assert names == ["default", "new", "tagged"]
+
+
 def test_queues_that_sqs_actions_reach(matrix):
     m = matrix("sqs")
     target, dead = m.new_queue("target"), m.new_queue("dead")
@@ -536,6 +579,7 @@ def test_sts_with_web_identity(matrix, tmp_path):
 
 
 # None: no policy applies, because the route is public or needs the node's owner.
+# A permission without a service belongs to `squorum`.
 ADMIN = {
     ("GET", "/health/live"): None,
     ("GET", "/health/ready"): None,
@@ -564,6 +608,8 @@ ADMIN = {
     ("GET", "/topics/{account}/{name}/history"): "GetStatus",
     ("GET", "/functions"): "GetStatus",
     ("GET", "/functions/{name}/history"): "GetStatus",
+    ("GET", "/schedules"): "scheduler:ListSchedules",
+    ("GET", "/schedules/{group}/{name}"): "scheduler:GetSchedule",
     ("GET", "/policy/explain"): "ExplainPolicy",
     ("GET", "/keys"): "GetStatus",
     ("POST", "/keys"): "RotateKeys",
@@ -596,10 +642,12 @@ def test_admin_routes(matrix):
     m = matrix("squorum")
     assert ADMIN.keys() == admin_routes()
     url = m.sqs.create_queue(QueueName="q")["QueueUrl"]
+    group = Group(scheduler_at(m.node.endpoint, ROOT), "g", Tags=TAGS)
+    group.create("q", Queue(m.sqs, url).arn, FUTURE, RoleArn=new_role(m.iam, "r"))
     host = f"{m.node.place.host}:{m.node.admin_port}"
     body = json.dumps({"step": "finish", "account": ACCOUNT}).encode()
     for (method, route), permission in ADMIN.items():
-        path = route.format(account=ACCOUNT, name="q")
+        path = route.format(account=ACCOUNT, name="q", group="g")
         request = Request(method, host, path)
         if method == "POST":
             request = Request(method, host, path, (), {"content-type": "application/json"}, body)
@@ -607,7 +655,12 @@ def test_admin_routes(matrix):
             set_policy(m.iam, "caller", allow("*") if path == "/access" else deny("*"))
             assert m.signer.sign(request).send().status == (403 if path == "/access" else 200)
             continue
-        case = Case(f"{method} {route}", request, [f"squorum:{permission}"])
+        case = Case(
+            f"{method} {route}",
+            request,
+            [permission if ":" in permission else f"squorum:{permission}"],
+        )
+        case.is_tagged = route.startswith("/schedules/")
         case.needs += [f"sqs:{name}" for name in FURTHER.get(route.rsplit("/")[-1], [])]
         if re.match("/queues/.", route):
             case.is_tagged, case.set_resource_policy = True, m.queue_policy(url)
@@ -649,7 +702,8 @@ def test_which_lists_include_a_queue_that_the_caller_is_denied(matrix):
         routes = [it for (method, it), needs in ADMIN.items() if method == "GET" and needs]
         names = {it: "t" if it.startswith("/topics") else "dead" for it in routes}
         requests = {
-            it: Request("GET", host, it.format(account=ACCOUNT, name=names[it])) for it in routes
+            it: Request("GET", host, it.format(account=ACCOUNT, name=names[it], group="default"))
+            for it in routes
         }
         return {it for it in routes if b"hidden" in m.signer.sign(requests[it]).send().body}
 
