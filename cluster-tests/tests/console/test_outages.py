@@ -73,7 +73,7 @@ def test_actions_work_with_a_node_killed_and_fail_clearly_without_a_quorum(three
     console.submit("Send")
     expect(console.dialog.get_by_role("alert")).to_contain_text("unavailable")
     console.save("Cancel")
-    for name in ("Overview", "Queues", "Topics", "Functions", "Cluster"):
+    for name in ("Overview", "Queues", "Topics", "Functions", "Schedules", "Cluster"):
         console.page.get_by_role("navigation", name="Main").get_by_role("link", name=name).click()
         expect(console.heading(name)).to_be_visible()
         console.wait_until_loaded()

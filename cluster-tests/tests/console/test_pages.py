@@ -36,6 +36,7 @@ PAGES = [
     (topic_route("events"), LONG_NAME, ["Subscribe", "Publish message", "Delete topic"]),
     ("functions", "Last error", []),
     (function_route("resize"), "Flow", ["Pause the mapping of images"]),
+    ("schedules", "No schedules in this region", ["Group and region"]),
     ("cluster", "No backup has been recorded.", []),
     (queue_route("missing"), "This queue does not exist", []),
     ("nowhere", "There is no page at this address", []),

@@ -1,5 +1,5 @@
 // The routes of the admin API.
-import type { Resource } from "../lib/resource";
+import { parseArn, type Resource } from "../lib/resource";
 import { exchangeJson } from "./http";
 import { login } from "./login";
 import type { Query } from "./sigv4";
@@ -54,6 +54,14 @@ export const admin = {
     get<api.TopicDetails>(pathOf("topics", topic), { region: topic.region }, signal),
   topicHistory: (topic: Resource, signal: Signal) =>
     get<api.OutcomeHistory>(`${pathOf("topics", topic)}/history`, { region: topic.region }, signal),
+  schedules: (query: Query, signal: Signal) => get<api.ScheduleList>("/schedules", query, signal),
+  schedule: async ({ arn, group, name }: api.ScheduleSummary, signal: Signal) => {
+    // These names are valid, but a browser would resolve them to another path.
+    if ([group, name].some((part) => part === "." || part === ".."))
+      throw new Error("A browser cannot request this name. Use `squorum schedule show` instead.");
+    const { account, region } = parseArn(arn);
+    return get<api.ScheduleDetails>(`/schedules/${group}/${name}`, { account, region }, signal);
+  },
   match: (topic: Resource, message: string, attributes: Record<string, api.MessageAttribute>) =>
     post<api.TopicMatches>(`${pathOf("topics", topic)}/match`, topic, { message, attributes }),
 };

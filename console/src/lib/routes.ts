@@ -4,7 +4,7 @@ import type { Resource } from "./resource";
 export type Params = Record<string, string | undefined>;
 const QUEUE_TABS = ["overview", "causes", "messages", "groups", "settings"] as const;
 export type QueueTab = (typeof QUEUE_TABS)[number];
-const LISTS = ["queues", "topics", "functions", "cluster", "sign-in"] as const;
+const LISTS = ["queues", "topics", "functions", "schedules", "cluster", "sign-in"] as const;
 
 export type Route = { params: Params } & (
   | { page: "overview" | "not-found" | (typeof LISTS)[number] }
@@ -49,6 +49,11 @@ export function queueHref(
 
 export function topicHref({ account, region, name }: Resource): string {
   return href(`topics/${account}/${region}/${name}`);
+}
+
+/** `name` is the last part of the group's ARN, such as `schedule-group/default`. */
+export function scheduleGroupHref({ account, region, name }: Resource): string {
+  return href("schedules", { account, region, group: name.split("/")[1] });
 }
 
 export function functionHref(name: string): string {

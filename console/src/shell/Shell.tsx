@@ -13,6 +13,7 @@ import { FunctionsPage } from "../pages/functions/FunctionsPage";
 import { OverviewPage } from "../pages/overview/OverviewPage";
 import { QueuePage } from "../pages/queue/QueuePage";
 import { QueuesPage } from "../pages/queues/QueuesPage";
+import { SchedulesPage } from "../pages/schedules/SchedulesPage";
 import { TopicPage } from "../pages/topics/TopicPage";
 import { TopicsPage } from "../pages/topics/TopicsPage";
 import { closeDialog, DialogHost } from "../ui/Dialog";
@@ -48,6 +49,8 @@ function Page({ current, status }: { current: Route; status: Polled<ClusterStatu
       return <FunctionsPage params={current.params} />;
     case "function":
       return <FunctionPage name={current.name} />;
+    case "schedules":
+      return <SchedulesPage params={current.params} />;
     case "cluster":
       return <ClusterPage status={status} />;
     case "not-found":

@@ -18,6 +18,7 @@ const LINKS: [label: string, href: string, icon: IconName, pages: Route["page"][
   ["Queues", "#/queues", "queue", ["queues", "queue"]],
   ["Topics", "#/topics", "topic", ["topics", "topic"]],
   ["Functions", "#/functions", "function", ["functions", "function"]],
+  ["Schedules", "#/schedules", "schedule", ["schedules"]],
   ["Cluster", "#/cluster", "cluster", ["cluster"]],
 ];
 

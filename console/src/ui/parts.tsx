@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
 import { count, NONE, perSecond } from "../lib/format";
 import { functionName, parseArn, scopeLabel } from "../lib/resource";
-import { functionHref, type QueueTab, queueHref, topicHref } from "../lib/routes";
+import { functionHref, type QueueTab, queueHref, scheduleGroupHref, topicHref } from "../lib/routes";
 import { Icon, type IconName } from "./Icon";
 import { Text } from "./Text";
 
@@ -112,9 +112,18 @@ export function PageHeader({ title, parent, badges, detail, children }: HeaderPr
   );
 }
 
-/** Links to the queue, topic or function that an ARN names. Anything else is shown as text. */
+/** Links to the queue, topic, function or schedule group that an ARN names. Anything else is shown as text. */
 export function ArnLink({ arn, tab }: { arn: string; tab?: QueueTab }) {
   const resource = parseArn(arn);
+  if (/^arn:aws[a-z-]*:scheduler:[\w:-]+:schedule-group\/[\w.-]+$/.test(arn))
+    return (
+      <a class="resource" href={scheduleGroupHref(resource)}>
+        <Icon name="schedule" />
+        <span>
+          {resource.name.split("/")[1]} <small>{scopeLabel(resource)}</small>
+        </span>
+      </a>
+    );
   if (!/^arn:aws[a-z-]*:(sqs|sns|lambda):[\w:.$-]+$/.test(arn)) return <Text value={arn} />;
   if (resource.service === "lambda") {
     const name = arn.split(":").slice(6);

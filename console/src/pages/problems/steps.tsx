@@ -2,7 +2,7 @@
 import type { VNode } from "preact";
 import type { ResourceProblem } from "../../api/types";
 import { isFifo, parseArn } from "../../lib/resource";
-import { href, queueHref, topicHref } from "../../lib/routes";
+import { href, queueHref, scheduleGroupHref, topicHref } from "../../lib/routes";
 import { Button } from "../../ui/Button";
 import { openDialog } from "../../ui/Dialog";
 import { Icon, type IconName } from "../../ui/Icon";
@@ -21,6 +21,8 @@ export function causesIn(deadLetterQueue?: string | null): Step[] {
 export function stepsOf(problem: ResourceProblem): Step[] {
   const resource = parseArn(problem.resource);
   if (resource.service === "sns") return [{ label: "View the topic", href: topicHref(resource) }];
+  if (resource.service === "scheduler")
+    return [{ label: "View the schedules", href: scheduleGroupHref(resource) }];
   const messages = (label: string, params = {}) => ({ label, href: queueHref(resource, "messages", params) });
   const kind = kindOf(problem);
   switch (kind) {
