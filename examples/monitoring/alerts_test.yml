@@ -406,6 +406,35 @@ tests:
         exp_samples:
           - {labels: '{alertname="SquorumSubscriptionWaits", topic="orders"}', value: 1}
 
+  - name: schedules
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x60'}
+      - {series: 'process_start_time_seconds{job="squorum", instance="a"}', values: '0x60'}
+      # These runs were skipped before the first scrape.
+      - {series: 'squorum_schedule_runs_total{job="squorum", instance="a", outcome="skipped"}', values: '7x60'}
+      - {series: 'squorum_schedule_runs_total{job="squorum", instance="a", outcome="enqueued"}', values: '0+5x60'}
+      - {series: 'squorum_schedule_runs_total{job="squorum", instance="a", outcome="dropped"}', values: '0x20 1x40'}
+      - {series: 'squorum_schedule_runs_total{job="squorum", instance="a", outcome="dead_lettered"}', values: '0x20 2x40'}
+      - {series: 'squorum_schedule_group_problem_start_time_seconds{instance="a", schedule_group="default"}', values: '_x21 1260x5 stale'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="SquorumScheduleRunsLost"}', value: 1}
+      - expr: *firing
+        eval_time: 15m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 23m
+        exp_samples:
+          - {labels: '{alertname="SquorumScheduleRunsLost"}', value: 1}
+          - {labels: '{alertname="SquorumScheduleDeadLetters"}', value: 1}
+          - {labels: '{alertname="SquorumScheduleGroupBroken"}', value: 1}
+      - expr: *firing
+        eval_time: 40m
+        exp_samples: []
+
   - name: backups that have stopped
     interval: 1m
     input_series:

@@ -142,6 +142,36 @@ groups:
           summary: "A message from topic {{ $labels.topic }} has been waiting for {{ $value | humanizeDuration }}"
           description: "A subscribed URL or function is failing or too slow. Run `squorum topic show {{ $labels.topic }}` to see the backlog of each subscription."
 
+  # A node can run overdue schedules before its first scrape, and increase() misses that initial value. The rules
+  # therefore use the counter's full value while the node has just started.
+  - name: squorum-schedules
+    rules:
+      - alert: SquorumScheduleRunsLost
+        expr: |
+          sum by (outcome) (
+            squorum_schedule_runs_total{outcome=~"dropped|skipped"}
+              and on (job, instance) time() - process_start_time_seconds < 600
+            or round(increase(squorum_schedule_runs_total{outcome=~"dropped|skipped"}[10m]))
+          ) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value | printf \"%.0f\" }} scheduled {{ if eq $value 1.0 }}run was{{ else }}runs were{{ end }} {{ $labels.outcome }} in the last 10 minutes"
+          description: "Neither the target nor a dead-letter queue accepted a dropped run, and a skipped run was too old to be made up. These runs are not repeated. Run `squorum status` to find the schedule and the cause."
+
+      - alert: SquorumScheduleDeadLetters
+        expr: |
+          sum(
+            squorum_schedule_runs_total{outcome="dead_lettered"}
+              and on (job, instance) time() - process_start_time_seconds < 900
+            or round(increase(squorum_schedule_runs_total{outcome="dead_lettered"}[15m]))
+          ) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Scheduled runs were dead-lettered in the last 15 minutes"
+          description: "Their target is missing, denies the schedule's role or keeps failing. Run `squorum schedule list` to find the schedules, and `squorum schedule show NAME` to see the cause."
+
   # The nodes diagnose these problems themselves, so the rules fire without further delay. The value of
   # each series is the time at which the problem began.
   - name: squorum-problems
@@ -201,6 +231,14 @@ groups:
         annotations:
           summary: "A subscription of {{ $labels.topic }} has been failing since {{ $value | humanizeTimestamp }}"
           description: "The endpoint returns errors, does not exist, rejects the topic or has recently lost notifications. Run `squorum topic show {{ $labels.account }}/{{ $labels.region }}/{{ $labels.topic }}` for the cause and the next step."
+
+      - alert: SquorumScheduleGroupBroken
+        expr: min by (account, region, schedule_group) (squorum_schedule_group_problem_start_time_seconds)
+        labels:
+          severity: warning
+        annotations:
+          summary: "The schedule group {{ $labels.schedule_group }} has had a problem since {{ $value | humanizeTimestamp }}"
+          description: "Its runs keep failing, are waiting after a clock step, or have recently been lost. Run `squorum status` for the cause and the next step."
 
   - name: squorum-nodes
     rules:
