@@ -4,13 +4,14 @@ use std::error::Error;
 use std::path::Path;
 
 /// The files that define persisted and replicated formats.
-const FORMATS: [&str; 6] = [
+const FORMATS: [&str; 7] = [
     "squorum/backup.proto",
     "squorum/queue.proto",
     "squorum/meta.proto",
     "squorum/identity.proto",
     "squorum/topic.proto",
     "squorum/push.proto",
+    "squorum/schedule.proto",
 ];
 /// Messages that contain secrets. They do not derive `Debug`, so that a secret cannot be logged by
 /// accident.
@@ -60,9 +61,10 @@ fn main() -> Result<(), Box<dyn Error>> {
 fn config() -> prost_build::Config {
     let mut config = prost_build::Config::new();
     config.bytes(["."]);
-    config.btree_map([".squorum.topic", ".squorum.push"]);
+    config.btree_map([".squorum.topic", ".squorum.push", ".squorum.schedule"]);
     config.boxed(".squorum.queue.PartitionRow.credit");
     config.boxed(".squorum.queue.PartitionRow.ledger");
+    config.boxed(".squorum.queue.Command.operation.replace_named");
     config.skip_debug(SECRETS);
     config
 }

@@ -68,6 +68,17 @@ pub mod push {
     include!(concat!(env!("OUT_DIR"), "/squorum.push.rs"));
 }
 
+/// Schedules and their groups.
+#[allow(
+    missing_debug_implementations,
+    unreachable_pub,
+    clippy::all,
+    clippy::too_many_lines
+)]
+pub mod schedule {
+    include!(concat!(env!("OUT_DIR"), "/squorum.schedule.rs"));
+}
+
 /// The files of a backup.
 #[allow(
     missing_debug_implementations,

@@ -51,6 +51,10 @@ impl Recorder {
         self
     }
 
+    pub(crate) fn activity(&self) -> &JobActivity {
+        &self.0.activity
+    }
+
     pub(crate) fn call(&self, result: CallResult<'_>, started_at: Instant) {
         let Shared { activity, now, .. } = &*self.0;
         let failures = activity.record_call(result, started_at.elapsed(), now());

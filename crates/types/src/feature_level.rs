@@ -5,7 +5,7 @@
 //! reaches that level. See `FeatureLevel` in `squorum-meta` for how the cluster's level is raised.
 
 /// The highest feature level that this build supports. Level 1 is the first release.
-pub const FEATURE_LEVEL: u32 = 16;
+pub const FEATURE_LEVEL: u32 = 17;
 
 /// A behaviour that the cluster enables when it reaches a feature level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -106,6 +106,8 @@ pub enum Feature {
     Causes,
     /// The runner of a failing mapping or subscription saves its state for its successor.
     SavedJobStates,
+    /// Shards store named messages, and the metadata group stores schedule groups.
+    Schedules,
 }
 
 impl Feature {
@@ -147,6 +149,7 @@ impl Feature {
             Feature::Repair => 14,
             Feature::NearestPartition | Feature::OlderHandleChanges => 15,
             Feature::Controls | Feature::Causes | Feature::SavedJobStates => 16,
+            Feature::Schedules => 17,
         }
     }
 

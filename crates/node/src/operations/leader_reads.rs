@@ -53,13 +53,17 @@ impl Gateway {
         check_leader(&replica).map(|()| Some(found))
     }
 
-    /// Waits until a queue may be read. The leader does not know the caller of a forwarded peek, so
-    /// the peek is charged to the queue and its account.
+    /// Waits until a queue may be read.
     pub async fn admit_peek(&self, queue: QueueId, deadline: Instant) -> Option<Share> {
-        let info = self.groups.meta.queue(queue).ok().flatten();
-        let claimant = Claimant::new(info.as_ref().map_or("", |it| it.account.as_str()), queue);
-        let share = self.limits.peeks.acquire(claimant, 1);
+        let share = self.limits.peeks.acquire(self.claimant_for(queue), 1);
         timeout_at(deadline, share).await.ok()
+    }
+
+    /// The leader does not know the caller of a forwarded read, so the read is charged to the queue
+    /// and its account.
+    pub(super) fn claimant_for(&self, queue: QueueId) -> Claimant {
+        let info = self.groups.meta.queue(queue).ok().flatten();
+        Claimant::new(info.as_ref().map_or("", |it| it.account.as_str()), queue)
     }
 
     /// Returns the shard of a partition and its local replica. If there is no replica, the error
@@ -86,7 +90,7 @@ impl Gateway {
         let found = tokio::task::spawn_blocking(move || read(&store, shard)).await;
         // We only need to log an error, because a state store failure stops the node anyway.
         let log = |error: &StoreError| {
-            tracing::warn!(%error, %partition, "could not read messages for a peek request");
+            tracing::warn!(%error, %partition, "could not read the messages of a partition");
         };
         found.ok()?.inspect_err(log).ok()
     }

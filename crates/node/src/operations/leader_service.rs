@@ -108,6 +108,23 @@ impl LeaderService {
         }))
     }
 
+    async fn serve_read_names(
+        &self,
+        request: Request<proto::ReadNamesRequest>,
+    ) -> Result<Response<proto::ReadNamesResponse>, Status> {
+        use proto::read_names_response::Result::{Names, NotLeader};
+        let (request, gateway) = (request.into_inner(), self.gateway()?);
+        let (partition, deadline) = (
+            partition_of(request.partition)?,
+            Instant::now() + RPC_TIMEOUT,
+        );
+        let names = gateway
+            .read_names_locally(partition, request, deadline)
+            .await;
+        let result = Some(names.map_or_else(|it| NotLeader(not_leader_message(it)), Names));
+        Ok(Response::new(proto::ReadNamesResponse { result }))
+    }
+
     async fn serve_propose_meta(
         &self,
         request: Request<ProposeMetaRequest>,
@@ -232,6 +249,7 @@ route! {
         find_leader(proto::FindLeaderRequest) -> proto::ShardLeader => serve_find_leader;
         watch_mirror(Streaming<proto::MirrorRequest>) -> MirrorStream => serve_watch_mirror;
         count(CountRequest) -> CountResponse => serve_count;
+        read_names(proto::ReadNamesRequest) -> proto::ReadNamesResponse => serve_read_names;
         propose_meta(ProposeMetaRequest) -> ProposeMetaResponse => serve_propose_meta;
         confirm_meta(ConfirmMetaRequest) -> ConfirmMetaResponse => serve_confirm_meta;
         read_replicas(proto::ReadReplicasRequest) -> proto::ReadReplicasResponse => serve_read_replicas;

@@ -10,6 +10,8 @@ use crate::options::NodeOptions;
 /// Maximum number of concurrent peeks. The limit is low because a peek can read several MiB from
 /// disk and is never urgent.
 const PEEKS_MAX: usize = 2;
+/// Maximum number of concurrent reads of schedules.
+const NAME_READS_MAX: usize = 8;
 
 pub struct Limits {
     /// Limits the total size of pending sends. Each unit represents 1 KiB.
@@ -17,6 +19,7 @@ pub struct Limits {
     /// Limits the number of concurrent receives, including waiting long polls.
     pub(super) receives: Arc<Semaphore>,
     pub(super) peeks: Pool,
+    pub(super) name_reads: Pool,
     /// Maximum number of in-flight messages per queue.
     pub(super) in_flight_max: u64,
     /// Whether to skip the 60-second wait that normally applies before a deleted queue can be
@@ -30,6 +33,7 @@ impl Limits {
             send_kibibytes: Pool::new(options.send_bytes_max / 1024),
             receives: Arc::new(Semaphore::new(options.receives_max)),
             peeks: Pool::fillable(PEEKS_MAX),
+            name_reads: Pool::fillable(NAME_READS_MAX),
             in_flight_max: options.limits.in_flight_max,
             immediate_recreate_and_purge: options.immediate_recreate_and_purge,
         }

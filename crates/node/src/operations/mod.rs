@@ -8,6 +8,7 @@
 //! - `leader_reads` reads from the leader of a partition, and `replica_reads` from any replica.
 //!   `squorum_management` builds on both.
 //! - `publish` proposes a single operation to the topic's shard.
+//! - `schedules` reads and replaces schedules, which are named messages.
 //! - `push` supports the runner of mappings and subscriptions, which is otherwise an ordinary
 //!   consumer.
 
@@ -29,6 +30,7 @@ mod queues;
 mod receipts;
 mod receive;
 pub mod replica_reads;
+mod schedules;
 mod send;
 mod started;
 

@@ -34,6 +34,9 @@ const ARRIVAL_TIMEOUT: Duration = Duration::from_secs(1);
 /// because it repeats the body for each encryption key that the subscribed queues use.
 const COMMAND_BYTES_MAX: usize = 8 << 20;
 
+/// The storage quota that a command has reserved. Keep this until the command has been applied.
+pub(super) type Admitted = Vec<Reservation>;
+
 impl Gateway {
     pub(super) async fn fan_out(
         &self,
@@ -46,23 +49,11 @@ impl Gateway {
             ));
         }
         let topic_shard = self.topic_shard(publish);
-        let key = self
-            .cluster_keys
-            .deduplication_key(publish.deduplication_key)?;
-        let stored = |hash| routing::stored_digest(key.as_deref(), publish.topic_id, hash);
-        let (mut command, mut reservations) = (proto::Publish::default(), Vec::new());
-        for publication in &publish.publications {
-            let hash = publication.deduplication_hash;
-            command.publications.push(proto::Publication {
-                id: Bytes::copy_from_slice(&publication.id.0),
-                deduplication_hash: hash.map_or_else(Bytes::new, stored),
-                fan_out_batches: self
-                    .fan_out_batches(publication, topic_shard, &mut reservations)
-                    .await?,
-            });
-        }
+        let mut admitted = Admitted::default();
+        let command = self
+            .publish_command(publish, topic_shard, &mut admitted)
+            .await?;
         let bytes = command.encoded_len();
-        check_size(bytes)?;
         let terms = RequestOptions {
             admission: Some(self.admit_to_memory(caller, command.publications.len(), bytes)?),
             fresh: None,
@@ -97,38 +88,52 @@ impl Gateway {
         sent.collect()
     }
 
+    /// Builds the command that delivers the copies of published messages from `topic_shard`.
+    pub(super) async fn publish_command(
+        &self,
+        publish: &Publish,
+        topic_shard: ShardId,
+        admitted: &mut Admitted,
+    ) -> Result<proto::Publish, ServiceError> {
+        let key = self
+            .cluster_keys
+            .deduplication_key(publish.deduplication_key)?;
+        let stored = |hash| routing::stored_digest(key.as_deref(), publish.topic_id, hash);
+        let mut command = proto::Publish::default();
+        for publication in &publish.publications {
+            let hash = publication.deduplication_hash;
+            command.publications.push(proto::Publication {
+                id: Bytes::copy_from_slice(&publication.id.0),
+                deduplication_hash: hash.map_or_else(Bytes::new, stored),
+                fan_out_batches: self
+                    .fan_out_batches(publication, topic_shard, admitted)
+                    .await?,
+            });
+        }
+        check_size(command.encoded_len())?;
+        Ok(command)
+    }
+
     /// Groups the subscribed queues by encryption key and builds one fan-out batch for each key.
     /// This way, each queue's copy is encrypted just as if it had been sent to that queue directly.
     async fn fan_out_batches(
         &self,
         publication: &Publication,
         topic_shard: ShardId,
-        reservations: &mut Vec<Reservation>,
+        admitted: &mut Admitted,
     ) -> Result<Vec<proto::FanOutBatch>, ServiceError> {
         let envelope = notification::stored_envelope(publication);
         let bytes = envelope.body.len() + envelope.attributes.len();
         let mut by_key: Vec<(Option<Arc<MessageKey>>, Vec<_>)> = Vec::new();
         for recipient in &publication.recipients {
-            let account = &recipient.queue.account;
-            reservations.extend(
-                self.quotas
-                    .reserve(&self.groups.store, account, bytes)
-                    .await?,
-            );
-            if let Some(limit) = recipient.queue.controls.limits.messages_max
-                && recipient.cause.is_none()
-                && self.space_in(&recipient.queue).await == Some(0)
-            {
-                let queue = recipient.queue.name.clone();
-                return Err(ServiceError::QueueFull { queue, limit });
+            let (queue, group_id) = (&recipient.queue, &publication.group_id);
+            if recipient.cause.is_none() {
+                self.check_not_full(queue).await?;
             }
-            let partition = self.partition_for_copy(&recipient.queue, publication, topic_shard)?;
-            self.admit_to_disks(partition.shard, recipient.queue.id, bytes)?;
-            if partition.shard == topic_shard {
-                (self.groups.work)
-                    .purge_first(recipient.queue.id, topic_shard)
-                    .await?;
-            }
+            let partition =
+                self.partition_for_copy(queue, publication.id, group_id, topic_shard)?;
+            self.admit_copy(queue, partition, bytes, topic_shard, admitted)
+                .await?;
             let key = self.encryptor.message_key(&recipient.queue).await?;
             let recipient = self.address_copy(publication, recipient, partition, key.as_deref())?;
             let identity = |key: &Option<_>| key.as_ref().map(Arc::as_ptr);
@@ -160,6 +165,53 @@ impl Gateway {
         Ok(fan_out_batches.collect())
     }
 
+    pub(super) async fn check_not_full(&self, queue: &QueueInfo) -> Result<(), ServiceError> {
+        match queue.controls.limits.messages_max {
+            Some(limit) if self.space_in(queue).await == Some(0) => {
+                let queue = queue.name.clone();
+                Err(ServiceError::QueueFull { queue, limit })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks that a partition can store a copy of `bytes` that comes from `topic_shard`.
+    pub(super) async fn admit_copy(
+        &self,
+        queue: &QueueInfo,
+        partition: Partition,
+        bytes: usize,
+        topic_shard: ShardId,
+        admitted: &mut Admitted,
+    ) -> Result<(), ServiceError> {
+        self.reserve_space(queue, bytes, admitted).await?;
+        self.admit_to_disks(partition.shard, queue.id, bytes)?;
+        if partition.shard == topic_shard {
+            self.groups.work.purge_first(queue.id, topic_shard).await?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn reserve_space(
+        &self,
+        queue: &QueueInfo,
+        bytes: usize,
+        admitted: &mut Admitted,
+    ) -> Result<(), ServiceError> {
+        let reserved = self
+            .quotas
+            .reserve(&self.groups.store, &queue.account, bytes);
+        admitted.extend(reserved.await?);
+        Ok(())
+    }
+
+    pub(super) fn count_copies(&self, caller: &Caller, publication: &Publication) {
+        let size = publication.notification.message.len();
+        for recipient in &publication.recipients {
+            (self.activity.traffic).sent(&recipient.queue, caller, [size].into_iter());
+        }
+    }
+
     fn address_copy(
         &self,
         publication: &Publication,
@@ -188,6 +240,7 @@ impl Gateway {
             is_raw: recipient.is_raw,
             id: Bytes::copy_from_slice(&recipient.subscription.message_id_for(*id).0),
             deduplication_hash: hash,
+            direct: None,
         })
     }
 }
@@ -226,9 +279,7 @@ impl Topics for Gateway {
     }
 
     fn record_drop(&self, subscription: &SubscriptionArn, reason: &str) -> Option<u64> {
-        let (arn, now) = (subscription.to_string(), self.groups.meta.wall());
-        let series = || self.entropy.next_u64();
-        self.push.drops.lock().record(arn, reason, now, series)
+        self.record_drops(subscription.to_string(), 1, reason)
     }
 
     async fn publish(
@@ -239,12 +290,7 @@ impl Topics for Gateway {
         let sent = self.fan_out(caller, &publish).await?;
         let publications = publish.publications.iter().zip(&sent);
         for (new, _) in publications.filter(|(publication, sent)| publication.id == sent.id) {
-            let size = new.notification.message.len();
-            for recipient in &new.recipients {
-                self.activity
-                    .traffic
-                    .sent(&recipient.queue, caller, [size].into_iter());
-            }
+            self.count_copies(caller, new);
         }
         Ok(sent)
     }

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use squorum_topics::{Publication, Publish};
+use squorum_topics::Publish;
 use squorum_types::service::{QueueInfo, ServiceError};
-use squorum_types::{Partition, PartitionId, ShardId};
+use squorum_types::{MessageId, Partition, PartitionId, ShardId};
 
 use crate::error::internal;
 use crate::operations::Gateway;
@@ -33,7 +33,7 @@ impl Gateway {
         }
         let (available, turn) = (
             |it: &ShardId| self.is_shard_available(*it),
-            turn_of(publications),
+            publications.first().map_or(0, |it| turn_of(it.id)),
         );
         let most = recipients
             .iter()
@@ -58,19 +58,19 @@ impl Gateway {
     pub(super) fn partition_for_copy(
         &self,
         queue: &QueueInfo,
-        publication: &Publication,
+        id: MessageId,
+        group_id: &str,
         topic_shard: ShardId,
     ) -> Result<Partition, ServiceError> {
         let count = self.cluster.shard_count;
         let chosen = if queue.attributes.is_fifo() {
-            let group_id = &publication.group_id;
             let id = PartitionId::for_message_group(queue.id, queue.partition_count, group_id);
             queue.partition(id.index, count)
         } else if queue.is_confined() {
             queue.partition(0, count)
         } else {
             let shards = usize::from(self.groups.shards.count());
-            let turn = turn_of(std::slice::from_ref(publication));
+            let turn = turn_of(id);
             queue.partitions(count).min_by_key(|partition| {
                 let is_usable = self.is_shard_available(partition.shard)
                     && self.disks.has_space_for(partition.shard, queue.id);
@@ -90,8 +90,7 @@ impl Gateway {
 }
 
 /// Returns a random number that is the same for all copies of a message.
-fn turn_of(publications: &[Publication]) -> usize {
-    let id = publications.first().map(|it| it.id.0).unwrap_or_default();
+fn turn_of(MessageId(id): MessageId) -> usize {
     usize::from(u16::from_be_bytes([id[0], id[1]]))
 }
 

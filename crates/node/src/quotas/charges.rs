@@ -7,6 +7,7 @@ use bytes::Bytes;
 use prost::Message;
 use squorum_meta::read::{self, Definition};
 use squorum_proto::push::Mapping;
+use squorum_proto::schedule::Group;
 use squorum_proto::topic::{Subscription, Topic};
 use squorum_records::RecordKind;
 use squorum_store::{StoreError, View};
@@ -43,7 +44,7 @@ pub(super) fn stored(view: &impl View, item: &Definition) -> Result<Option<Charg
         }
     };
     let queue = read::queue(view, id)?.zip(read::tags(view, id)?);
-    // A delivery queue is covered by the charge for its subscription.
+    // An internal queue is covered by the charge for its subscription or schedule group.
     let queue = queue.filter(|(queue, _)| !queue.info.name.is_internal());
     Ok(queue.map(|(queue, tags)| {
         let usage = Usage {
@@ -97,6 +98,10 @@ pub(super) fn of_record(key: &[u8], value: Bytes) -> Option<Charge> {
         let filters: usize = it.filter_patterns.iter().map(String::len).sum();
         let usage = Usage::of_resource(filters + pair_bytes(&it.tags));
         Some((AccountId::parse(&it.account)?, usage))
+    } else if is_kind(key, RecordKind::ScheduleGroup) {
+        let it = Group::decode(value).ok()?;
+        let usage = Usage::of_resource(pair_bytes(&it.tags));
+        Some((AccountId::parse(it.arn.split(':').nth(4)?)?, usage))
     } else {
         None
     }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use squorum_proto::cluster::ShardLoad;
 use squorum_proto::queue::command::Operation;
-use squorum_proto::queue::{Entry, FanOutBatch, Partition};
+use squorum_proto::queue::{Entry, FanOutBatch, Partition, Publish};
 use squorum_types::{PartitionId, ShardId};
 
 /// Maximum number of partitions in a sample. A busy partition is almost certain to be among the
@@ -88,12 +88,9 @@ impl LoadSample {
                 let bytes = send.messages.iter().map(|it| it.envelope.len()).sum();
                 self.add(send.partition.as_ref(), send.messages.len(), bytes);
             }
-            Some(Operation::Publish(publish)) => {
-                let batches = publish
-                    .publications
-                    .iter()
-                    .flat_map(|it| &it.fan_out_batches);
-                batches.for_each(|batch| self.add_fan_out(shard, batch));
+            Some(Operation::Publish(publish)) => self.add_publish(shard, publish),
+            Some(Operation::ReplaceNamed(replace)) => {
+                (replace.publish.iter()).for_each(|publish| self.add_publish(shard, publish));
             }
             Some(Operation::AcceptTransfers(accept)) => {
                 for transfer in &accept.transfers {
@@ -106,6 +103,13 @@ impl LoadSample {
                 }
             }
             _ => {}
+        }
+    }
+
+    fn add_publish(&mut self, shard: ShardId, publish: &Publish) {
+        let publications = publish.publications.iter();
+        for batch in publications.flat_map(|it| &it.fan_out_batches) {
+            self.add_fan_out(shard, batch);
         }
     }
 

@@ -65,6 +65,7 @@ impl From<OperationError> for ServiceError {
             RejectionReason::OverLimit => ServiceError::OverLimit,
             RejectionReason::AttemptNotRetryable => ServiceError::AttemptNotRetryable,
             RejectionReason::Restoring => unavailable(RestoreFence::REASON),
+            RejectionReason::NameConflict => unavailable("the schedule was changed concurrently"),
             RejectionReason::Session => unavailable("the outcome of the request is unknown"),
             RejectionReason::Malformed | RejectionReason::Unspecified => {
                 internal("the shard rejected the operation as malformed")

@@ -1,4 +1,4 @@
-//! Lists the mappings and subscriptions for which this node is the runner.
+//! Lists the mappings, subscriptions and schedule groups for which this node is the runner.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,8 +6,10 @@ use std::sync::Arc;
 use prost::Message;
 use squorum_functions::{Assignment, FunctionArn, PushHost};
 use squorum_proto::push::{Mapping, PushSubscription};
+use squorum_proto::schedule::Group;
 use squorum_records::TypedRecords;
 use squorum_records::{Record, RecordKey};
+use squorum_schedules::{GroupArn, groups};
 use squorum_topics::{SubscriptionArn, delivery_queue};
 use squorum_types::QueueArn;
 use squorum_types::service::{QueueInfo, ServiceError};
@@ -33,9 +35,10 @@ pub(super) struct Job {
 pub(super) enum JobKind {
     Mapping(Box<Mapping>),
     Subscription(SubscriptionArn),
+    Schedules(GroupArn),
 }
 
-/// Returns this node's jobs, keyed by the UUID of the mapping or the ARN of the subscription.
+/// Returns this node's jobs, keyed by the UUID of the mapping or the ARN of the subscription or group.
 pub(super) async fn assigned(
     host: &dyn PushHost,
     assignment: &Assignment,
@@ -89,7 +92,38 @@ pub(super) async fn assigned(
             }
         }
     }
+    add_groups(host, assignment, &mut jobs).await?;
     Ok(jobs)
+}
+
+async fn add_groups(
+    host: &dyn PushHost,
+    assignment: &Assignment,
+    jobs: &mut BTreeMap<String, Job>,
+) -> Result<(), ServiceError> {
+    let mut pages = group_pages();
+    while let Some(page) = pages.next(host).await? {
+        for Record { value: group, .. } in page {
+            let Some((arn, queue)) = GroupArn::parse(&group.arn).zip(groups::queue_arn(&group))
+            else {
+                continue;
+            };
+            let queue = find_queue(host, &queue).await?;
+            let shard = queue.as_ref().and_then(|queue| host.shard_of_group(queue));
+            if shard.and_then(|it| assignment.leads_shard.get(usize::from(it.0))) == Some(&true) {
+                let job = Job {
+                    // The job depends only on the queue, so new tags need not restart it.
+                    record: (groups::key(&group.arn), 0),
+                    function: None,
+                    queue,
+                    denial: None,
+                    kind: JobKind::Schedules(arn),
+                };
+                jobs.insert(group.arn, job);
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Looks up a queue in the local replica.
@@ -112,6 +146,10 @@ pub(super) fn subscription_pages() -> Pages<PushSubscription> {
         squorum_topics::records::push_subscription(""),
         subscription_key,
     )
+}
+
+pub(super) fn group_pages() -> Pages<Group> {
+    Pages::new(groups::key(""), |group| groups::key(&group.arn))
 }
 
 fn subscription_key(subscription: &PushSubscription) -> RecordKey {

@@ -24,6 +24,7 @@ use super::source::LocalSource;
 use crate::client::{HttpClient, Resolver};
 use crate::dispatch::{FlowControl, resume};
 use crate::function::RemoteFunction;
+use crate::schedule::{self, GroupJob};
 use crate::subscription::{CONCURRENCY_MAX, Endpoint, HttpDelivery, SubscriptionConsumer};
 use crate::{
     Budget, DeadLetterPolicy, MappingConsumer, MappingOptions, Recorder, unknown_filter_key,
@@ -38,6 +39,7 @@ pub(super) struct Launcher {
     functions: BTreeMap<String, (RemoteFunction, Budget)>,
     http: (HttpDelivery, Budget),
     may_dead_letter: DeadLetterPolicy,
+    pub(super) schedules: Arc<schedule::Shared>,
 }
 
 /// The reason that a job cannot run.
@@ -93,6 +95,7 @@ impl Launcher {
         let client = || HttpClient::checked(resolver, CONNECT_TIMEOUT, CONCURRENCY_MAX as usize);
         let transport = options.transport.unwrap_or_else(|| Arc::new(client()));
         Launcher {
+            schedules: Arc::new(schedule::Shared::new(Arc::clone(&host), options.targets)),
             host,
             functions,
             http: (
@@ -142,6 +145,7 @@ impl Launcher {
                 subjects.push(Subject::Topic(arn.topic.to_string()));
                 id.to_owned()
             }
+            JobKind::Schedules(_) => id.to_owned(),
         };
         let activity = self.host.push_activity().register(description, subjects);
         let host = Arc::clone(&self.host);
@@ -202,6 +206,15 @@ impl Launcher {
                     stop,
                 )
                 .boxed())
+            }
+            JobKind::Schedules(arn) => {
+                let job = GroupJob {
+                    shared: Arc::clone(&self.schedules),
+                    arn: arn.clone(),
+                    queue: Arc::clone(queue),
+                    recorder,
+                };
+                Ok(job.run(stop).boxed())
             }
         }
     }

@@ -3,7 +3,8 @@
 //! Each function, and each subscription to a URL, is hashed to a shard. The leader of that shard is
 //! its *runner*, so a Raft election moves the job when a node fails. A deposed runner stops
 //! receiving but finishes its calls, which means that two nodes can briefly run the same job. That
-//! is safe, because they are ordinary competing consumers.
+//! is safe, because they are ordinary competing consumers. A schedule group runs on the leader of the
+//! shard that stores its schedules.
 
 mod jobs;
 mod launcher;
@@ -21,6 +22,7 @@ use futures::future::BoxFuture;
 use squorum_functions::records::is_granted;
 use squorum_functions::{Assignment, PushHost};
 use squorum_proto::push::Mapping;
+use squorum_schedules::Targets;
 use squorum_types::Timestamp;
 use squorum_types::service::QueueInfo;
 use tokio::sync::watch;
@@ -52,6 +54,7 @@ pub struct RunnerOptions {
     pub http_requests_max: usize,
     pub may_dead_letter: DeadLetterPolicy,
     pub mapping_denial: MappingPolicy,
+    pub targets: Arc<dyn Targets>,
     /// A replacement for the network, or `None` to make real requests.
     pub transport: Option<Arc<dyn Transport>>,
 }
@@ -60,7 +63,7 @@ impl RunnerOptions {
     pub const HTTP_REQUESTS_MAX: usize = 512;
 }
 
-/// Delivers messages for the mappings and subscriptions that are assigned to a node.
+/// Delivers messages for the mappings, subscriptions and schedule groups that are assigned to a node.
 pub struct Runner {
     host: Arc<dyn PushHost>,
     started_at: Timestamp,
@@ -99,9 +102,11 @@ impl Runner {
 
     async fn run_until(mut self, shutdown: BoxFuture<'static, ()>) {
         let (host, started_at) = (Arc::clone(&self.host), self.started_at);
+        let schedules = Arc::clone(&self.launcher.schedules);
         tokio::select! {
             biased;
             () = shutdown => {}
+            () = schedules.watch_clock() => {}
             () = self.follow_assignments() => {}
             () = repair::run(&*host) => {}
             () = saved_state::run(&*host) => {}

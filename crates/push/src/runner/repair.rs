@@ -1,5 +1,5 @@
-//! Keeps delivery queues consistent with their subscriptions. This runs on the leader of the
-//! metadata group.
+//! Keeps delivery queues consistent with their subscriptions, and completes the deletion of schedule
+//! groups. This runs on the leader of the metadata group.
 //!
 //! `Subscribe` writes the records and then creates the queue, so a crash in between leaves a
 //! subscription without a queue. `Unsubscribe` and `DeleteTopic` delete only the subscription, and
@@ -12,12 +12,13 @@ use squorum_functions::{Assignment, PushHost};
 use squorum_proto::topic::Subscription;
 use squorum_records::Change;
 use squorum_records::TypedRecords;
+use squorum_schedules::groups;
 use squorum_topics::{SubscriptionArn, delivery_queue, records};
 use squorum_types::Timestamp;
 use squorum_types::service::Authorized;
 use tokio::time::{sleep, timeout};
 
-use super::jobs::{find_queue, subscription_pages};
+use super::jobs::{find_queue, group_pages, subscription_pages};
 
 /// Minimum time between two rounds.
 const INTERVAL_MIN: Duration = Duration::from_secs(2);
@@ -39,7 +40,7 @@ pub(super) async fn run(host: &dyn PushHost) {
         if assignment.leads_metadata
             && let Err(error) = Box::pin(round(host)).await
         {
-            tracing::debug!(%error, "could not repair the delivery queues of subscriptions");
+            tracing::debug!(%error, "could not repair the internal queues");
             assignment = Assignment::default();
         }
         sleep(INTERVAL_MIN).await;
@@ -54,6 +55,12 @@ async fn round(host: &dyn PushHost) -> Result<(), RepairError> {
             .filter_map(|it| SubscriptionArn::parse(&it.value.arn))
         {
             repair(host, &arn).await?;
+        }
+    }
+    let mut pages = group_pages();
+    while let Some(page) = pages.next(host).await? {
+        for group in page.iter().filter(|it| it.value.is_deleting) {
+            groups::finish_deletion(host, &group.value).await?;
         }
     }
     Ok(())

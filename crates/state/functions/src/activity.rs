@@ -183,11 +183,23 @@ impl JobActivity {
                 self.record_failure(error, now)
             }
             CallResult::Success => {
-                let mut report = self.report.lock();
-                (report.consecutive_failures, report.failing_since_ms) = (0, 0);
+                self.forget_failures_until(Timestamp(u64::MAX));
                 0
             }
         }
+    }
+
+    /// Ends the current series of failures, unless the last one was after `time`.
+    pub fn forget_failures_until(&self, time: Timestamp) {
+        let mut report = self.report.lock();
+        if report.last_error_at_ms <= time.0 {
+            (report.consecutive_failures, report.failing_since_ms) = (0, 0);
+        }
+    }
+
+    /// Sets the reason that the job cannot run, which is empty if it can.
+    pub fn set_idle_reason(&self, reason: &str) {
+        reason.clone_into(&mut self.report.lock().idle_reason);
     }
 
     /// Records a failure, and returns the number of consecutive failures.

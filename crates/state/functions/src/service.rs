@@ -2,9 +2,9 @@ use std::net::SocketAddr;
 
 use async_trait::async_trait;
 use squorum_proto::push::DropReport;
-use squorum_records::{RecordError, Records};
-use squorum_topics::Topics;
-use squorum_types::service::{Messages, QueueInfo, Queues, ServiceError};
+use squorum_records::RecordError;
+use squorum_schedules::ScheduleStore;
+use squorum_types::service::{Messages, QueueInfo, ServiceError};
 use thiserror::Error;
 use twox_hash::XxHash3_64;
 
@@ -36,9 +36,9 @@ pub enum EndpointError {
     },
 }
 
-/// The operations that the runner of mappings and subscriptions needs from its node.
+/// The operations that the runner of mappings, subscriptions and schedules needs from its node.
 #[async_trait]
-pub trait PushHost: PushService + Messages + Queues + Topics + Records {
+pub trait PushHost: PushService + Messages + ScheduleStore {
     fn push_activity(&self) -> &Activity;
 
     /// Returns this node's recent drops, sorted by subscription.
@@ -46,6 +46,9 @@ pub trait PushHost: PushService + Messages + Queues + Topics + Records {
 
     /// Continues the count of a subscription's previous runner, unless this node has a newer one.
     fn continue_drops(&self, drops: DropReport);
+
+    /// Records that the group with this ARN has dropped or skipped runs.
+    fn record_lost_runs(&self, group: &str, count: u64, reason: &str);
 
     /// Waits until the assignment differs from `seen`, and returns the new one.
     async fn next_assignment(&self, seen: &Assignment) -> Assignment;

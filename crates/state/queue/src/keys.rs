@@ -78,6 +78,8 @@ pub(crate) enum Table {
     /// Each tenant's visible messages, except for its first one, which is in `TenantHead`. Keyed by
     /// partition, generation, tenant (4 bytes), sort order and sequence number.
     TenantMessage = 27,
+    /// The names of named messages, keyed by partition, generation and name.
+    Name = 28,
     /// Generations awaiting garbage collection after a purge or drop, keyed by queue ID, partition
     /// index and generation.
     Garbage = 40,
@@ -96,7 +98,7 @@ pub(crate) enum Table {
 }
 
 /// The tables whose keys include a partition generation.
-pub(crate) const GENERATION_TABLES: [Table; 16] = [
+pub(crate) const GENERATION_TABLES: [Table; 17] = [
     Table::Message,
     Table::Delivery,
     Table::Deadline,
@@ -113,6 +115,7 @@ pub(crate) const GENERATION_TABLES: [Table; 16] = [
     Table::Tenant,
     Table::TenantHead,
     Table::TenantMessage,
+    Table::Name,
 ];
 
 /// The lane (section of the message table) for ordinary messages. Receives read this lane in send
@@ -322,6 +325,10 @@ impl GenerationKeys {
     /// Returns the key of a row in [`Table::Deduplication`] or [`Table::Attempt`].
     pub(crate) fn hashed(&self, table: Table, hash: [u8; 16]) -> Key {
         self.start(table).with(hash)
+    }
+
+    pub(crate) fn name(&self, name: &str) -> Key {
+        self.start(Table::Name).with(name)
     }
 
     pub(crate) fn message_group(&self, group_id: &str) -> Key {

@@ -25,6 +25,7 @@
 //! - `session` makes proposals exactly-once, and `sessions` tracks the session of each gateway.
 //! - `outbox` and `inbox` handle transfers to and from other shards.
 //! - `publications` deduplicates messages published to FIFO topics.
+//! - `names` reads the messages that have a name.
 //! - `peek` reads messages without receiving them, and `inspect` finds those that may be stuck.
 //! - `backup` selects and checks the rows of a backup, and `restore` loads them.
 //! - `stubs` identifies and fills the messages whose envelope is damaged.
@@ -43,6 +44,7 @@ mod inspect;
 mod keys;
 mod ledger;
 mod limits;
+mod names;
 mod outbox;
 mod partition;
 mod partitions;
@@ -67,6 +69,7 @@ pub use envelopes::scan_envelopes;
 pub use inspect::{UnfinishedMessage, inspect};
 pub use keys::{messages_range, shard_range};
 pub use limits::{Limits, RESPONSE_BYTES, SELECTED_MESSAGES_MAX};
+pub use names::{list_names, read_name, read_named_message};
 pub use outbox::{outbox_key, read_outbox, read_outbox_targets, targets_of};
 pub use partition::{
     CreditNotice, PartitionStatus, read_credit_notices, read_status, read_statuses,

@@ -38,6 +38,8 @@ pub enum RecordKind {
     LastBackup = 22,
     /// The `squorum-functions` crate builds the keys for this kind.
     JobState = 23,
+    /// The `squorum-schedules` crate builds the keys for this kind.
+    ScheduleGroup = 24,
 }
 
 impl RecordKind {

@@ -1,4 +1,5 @@
-//! Remembers the notifications that this node has dropped.
+//! Remembers the notifications that this node has dropped. The lost runs of a schedule group are
+//! recorded in the same way, with the group in place of a subscription.
 //!
 //! A dropped notification leaves no backlog, and the next delivery may succeed, so nothing else shows
 //! that it was lost. The counts are kept in memory, and a runner saves them for its successor.
@@ -35,11 +36,12 @@ impl Default for Drops {
 }
 
 impl Drops {
-    /// Counts a drop, and returns the subscription's total if a warning is due. That is the case
+    /// Counts drops, and returns the subscription's total if a warning is due. That is the case
     /// whenever the total doubles, and otherwise once a minute.
     pub(crate) fn record(
         &mut self,
         subscription: String,
+        count: u64,
         reason: &str,
         now: Timestamp,
         new_series: impl FnOnce() -> u64,
@@ -51,7 +53,7 @@ impl Drops {
         }
         let reason = String::from_iter(reason.chars().take(REASON_CHARACTERS_MAX));
         (report.reason, report.last_at_ms) = (printable::line(&reason).into(), now.0);
-        report.count += 1;
+        report.count = report.count.saturating_add(count);
         let is_due =
             report.count.is_power_of_two() || now.ms_since(*warned_at) >= WARNING_INTERVAL_MS;
         is_due.then(|| {
@@ -107,7 +109,7 @@ mod tests {
     fn drops_are_reported_until_an_hour_after_the_last() {
         let mut drops = Drops::default();
         for at in [5, REPORTED_MS] {
-            drops.record("a".to_owned(), "401", Timestamp(at), || 7);
+            drops.record("a".to_owned(), 1, "401", Timestamp(at), || 7);
         }
         let reports = drops.recent(9, Timestamp(2 * REPORTED_MS - 1));
         assert_eq!((reports[0].count, reports[0].first_at_ms), (2, 5));
@@ -118,7 +120,7 @@ mod tests {
     fn a_warning_is_due_when_the_total_doubles_or_after_a_minute() {
         let mut drops = Drops::default();
         let times = [0, 1, 2, 3, 4, 60_003, 60_004, 2 * REPORTED_MS];
-        let totals = times.map(|at| drops.record("a".to_owned(), "401", Timestamp(at), || 7));
+        let totals = times.map(|at| drops.record("a".to_owned(), 1, "401", Timestamp(at), || 7));
         assert_eq!(
             totals.map(Option::unwrap_or_default),
             [1, 2, 0, 4, 0, 6, 0, 1]
@@ -128,10 +130,10 @@ mod tests {
     #[test]
     fn a_successor_continues_the_count_without_doubling_it() {
         let (mut first, mut second) = (Drops::default(), Drops::default());
-        first.record("a".to_owned(), "401", Timestamp(1), || 7);
+        first.record("a".to_owned(), 1, "401", Timestamp(1), || 7);
         let saved = first.recent(1, Timestamp(2)).remove(0);
         second.resume(saved.clone(), Timestamp(2));
-        second.record("a".to_owned(), "401", Timestamp(3), || 8);
+        second.record("a".to_owned(), 1, "401", Timestamp(3), || 8);
         let reports = [saved, second.recent(1, Timestamp(3)).remove(0)];
         let merged = squorum_cluster::merge_drops(reports.iter());
         assert_eq!((merged[0].count, merged[0].first_at_ms), (2, 1));
@@ -141,16 +143,16 @@ mod tests {
     fn one_topic_leaves_room_for_the_subscriptions_of_others() {
         let mut drops = Drops::default();
         for number in 0..=SUBSCRIPTIONS_MAX {
-            drops.record(number.to_string(), "401", Timestamp(1), || 7);
+            drops.record(number.to_string(), 1, "401", Timestamp(1), || 7);
         }
         assert_eq!(
             drops.recent(usize::MAX, Timestamp(1)).len(),
             SUBSCRIPTIONS_MAX * 9 / 10
         );
         let other = "arn:aws:sns:us-east-1:111111111111:topic:id".to_owned();
-        assert_eq!(drops.record(other, "401", Timestamp(1), || 7), Some(1));
+        assert_eq!(drops.record(other, 1, "401", Timestamp(1), || 7), Some(1));
         assert_eq!(
-            drops.record("0".to_owned(), "401", Timestamp(1), || 7),
+            drops.record("0".to_owned(), 1, "401", Timestamp(1), || 7),
             Some(2)
         );
     }

@@ -17,6 +17,7 @@ use squorum_functions::{Activity, Assignment, EndpointError, PushHost, PushServi
 use squorum_identities::Identities;
 use squorum_proto::push::DropReport;
 use squorum_records::RecordError;
+use squorum_schedules::ScheduleMetrics;
 use squorum_types::service::{QueueInfo, ServiceError};
 use tokio::net::lookup_host;
 use tokio::sync::watch;
@@ -36,7 +37,8 @@ pub(crate) struct PushState {
     settings: Arc<PushSettings>,
     settings_digest: u64,
     activity: Activity,
-    pub(super) drops: Mutex<Drops>,
+    drops: Mutex<Drops>,
+    pub(super) schedules: ScheduleMetrics,
 }
 
 impl PushState {
@@ -46,6 +48,7 @@ impl PushState {
             settings,
             activity: Activity::default(),
             drops: Mutex::default(),
+            schedules: ScheduleMetrics::default(),
         }
     }
 }
@@ -78,6 +81,10 @@ impl PushHost for Gateway {
     fn continue_drops(&self, drops: DropReport) {
         let now = self.groups.meta.wall();
         self.push.drops.lock().resume(drops, now);
+    }
+
+    fn record_lost_runs(&self, group: &str, count: u64, reason: &str) {
+        self.record_drops(group.to_owned(), count, reason);
     }
 
     async fn next_assignment(&self, seen: &Assignment) -> Assignment {

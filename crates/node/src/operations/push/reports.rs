@@ -2,6 +2,7 @@
 
 use squorum_proto::push::{DropReport, PushReport};
 use squorum_records::Records;
+use squorum_schedules::groups;
 use squorum_topics::records;
 
 use crate::operations::Gateway;
@@ -28,16 +29,28 @@ impl Gateway {
         }
     }
 
-    /// Returns this node's recent drops for up to `count_max` subscriptions. The drops of a
-    /// subscription are forgotten when it is deleted.
+    /// Counts the drops of a subscription or a schedule group. Returns its total if a warning is due.
+    pub(in crate::operations) fn record_drops(
+        &self,
+        arn: String,
+        count: u64,
+        reason: &str,
+    ) -> Option<u64> {
+        let (now, series) = (self.groups.meta.wall(), || self.entropy.next_u64());
+        self.push
+            .drops
+            .lock()
+            .record(arn, count, reason, now, series)
+    }
+
+    /// Returns this node's recent drops for up to `count_max` subscriptions and schedule groups. The
+    /// drops of either are forgotten when it is deleted.
     pub fn local_drops(&self, count_max: usize) -> Vec<DropReport> {
         let (drops, now) = (&self.push.drops, self.groups.meta.wall());
         let mut reports = drops.lock().recent(count_max, now);
         reports.retain(|it| {
-            let is_deleted = matches!(
-                self.read(&records::subscription(&it.subscription)),
-                Ok(None)
-            );
+            let keys = [records::subscription, groups::key].map(|key| key(&it.subscription));
+            let is_deleted = keys.iter().all(|key| matches!(self.read(key), Ok(None)));
             if is_deleted {
                 drops.lock().forget(&it.subscription);
             }

@@ -15,7 +15,7 @@ use squorum_proto::queue::outcome::Kind;
 use squorum_types::service::{MessageError, QueueInfo, SendEntry, SentMessage, ServiceError};
 use squorum_types::{Caller, MessageId, PartitionId, QueueId, ShardId};
 
-use self::prepared::Prepared;
+pub(super) use self::prepared::Prepared;
 use super::execute::message_error;
 use crate::encryption::MessageKey;
 use crate::error::internal;
@@ -151,6 +151,12 @@ impl Gateway {
         })
     }
 
+    pub(super) fn new_message_id(&self) -> MessageId {
+        let mut random = [0; 16];
+        self.entropy.fill(&mut random);
+        MessageId::from_random(random)
+    }
+
     /// Assigns IDs to the entries, encodes them and validates them. Returns the valid messages, and
     /// stores an error in `results` for each invalid one.
     fn prepare(
@@ -165,9 +171,7 @@ impl Gateway {
         let fifo = queue.attributes.is_fifo();
         let mut prepared = Vec::with_capacity(entries.len());
         for (position, entry) in entries.into_iter().enumerate() {
-            let mut random = [0; 16];
-            self.entropy.fill(&mut random);
-            let id = MessageId::from_random(random);
+            let id = self.new_message_id();
             let message = Prepared::new(caller, fifo, position, id, entry, key);
             match message.check(queue, now) {
                 Ok(()) => prepared.push(message),

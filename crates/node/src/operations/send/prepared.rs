@@ -16,7 +16,7 @@ use crate::routing::deduplication_hash;
 /// Some fields and checks depend on the queue's attributes, and we evaluate those each time the
 /// message is proposed. This is necessary because the gateway's copy of the attributes may be out
 /// of date. The shard then rejects the proposal, and the gateway retries with the new attributes.
-pub(super) struct Prepared {
+pub(in crate::operations) struct Prepared {
     /// The index of the message in the request.
     pub(super) position: usize,
     pub(super) id: MessageId,
@@ -31,7 +31,7 @@ pub(super) struct Prepared {
 }
 
 impl Prepared {
-    pub(super) fn new(
+    pub(in crate::operations) fn new(
         caller: &Caller,
         fifo: bool,
         position: usize,
@@ -90,7 +90,11 @@ impl Prepared {
     }
 
     /// Validates the message against the queue's attributes.
-    pub(super) fn check(&self, queue: &QueueInfo, now: Timestamp) -> Result<(), MessageError> {
+    pub(in crate::operations) fn check(
+        &self,
+        queue: &QueueInfo,
+        now: Timestamp,
+    ) -> Result<(), MessageError> {
         let attributes = &queue.attributes;
         let bytes_max = attributes.maximum_message_bytes;
         if self.size_bytes > bytes_max as usize {
@@ -117,7 +121,11 @@ impl Prepared {
 
     /// Builds the message to propose, using the attributes of `queue` to fill in its delay and
     /// deduplication hash.
-    pub(super) fn message(&self, queue: &QueueInfo, key: Option<&DigestKey>) -> proto::NewMessage {
+    pub(in crate::operations) fn message(
+        &self,
+        queue: &QueueInfo,
+        key: Option<&DigestKey>,
+    ) -> proto::NewMessage {
         let attributes = &queue.attributes;
         let delay_seconds = self.delay_seconds.unwrap_or(attributes.delay_seconds);
         proto::NewMessage {

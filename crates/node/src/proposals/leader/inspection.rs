@@ -1,8 +1,9 @@
 //! The RPCs that read the messages of a partition from its leader.
 
 use squorum_proto::gateway::{
-    GroupList, ListGroupsRequest, MessageSources, PeekRequest, ReadSourcesRequest,
-    list_groups_response, peek_response, read_sources_response,
+    GroupList, ListGroupsRequest, MessageSources, NameList, PeekRequest, ReadNamesRequest,
+    ReadSourcesRequest, list_groups_response, peek_response, read_names_response,
+    read_sources_response,
 };
 use squorum_queue::Peeked;
 use squorum_types::NodeId;
@@ -65,6 +66,20 @@ impl LeaderClient {
         match self.send_rpc(leader, deadline, rpc).await?.result {
             Some(list_groups_response::Result::Groups(groups)) => Ok(groups),
             Some(list_groups_response::Result::NotLeader(hint)) => Err(not_leader(&hint)),
+            None => Err(SubmitError::OutcomeUnknown),
+        }
+    }
+
+    pub(crate) async fn read_names(
+        &self,
+        leader: NodeId,
+        request: ReadNamesRequest,
+        deadline: Instant,
+    ) -> Result<NameList, SubmitError> {
+        let rpc = |mut client: Client| async move { client.read_names(request).await };
+        match self.send_rpc(leader, deadline, rpc).await?.result {
+            Some(read_names_response::Result::Names(names)) => Ok(names),
+            Some(read_names_response::Result::NotLeader(hint)) => Err(not_leader(&hint)),
             None => Err(SubmitError::OutcomeUnknown),
         }
     }

@@ -295,10 +295,14 @@ impl ReadinessIndex {
         (due, next)
     }
 
-    /// Returns the message counts summed over all partitions.
+    /// Returns the message counts summed over all partitions, except those that store schedules.
     pub fn totals(&self) -> ReadinessTotals {
         let mut totals = ReadinessTotals::default();
-        self.walk(|_, status| totals.add(status));
+        self.walk(|_, status| {
+            if !status.has_names {
+                totals.add(status);
+            }
+        });
         totals
     }
 

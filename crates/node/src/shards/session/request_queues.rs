@@ -34,6 +34,7 @@ impl RequestClass {
                     .map(|fan_out_batch| fan_out_batch.envelope.len())
                     .sum()
             }
+            Operation::ReplaceNamed(replace) => replace.encoded_len(),
             Operation::Restore(restore) => restore.encoded_len(),
             _ => 0,
         };

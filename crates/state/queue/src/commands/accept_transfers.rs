@@ -137,7 +137,7 @@ pub(super) fn deliver<T: Txn>(
     // Add the `addressee` and the `cause` by appending them to the encoded envelope. Protobuf merges
     // the fields of concatenated messages, so we don't need to decode the envelope.
     let label = MessageEnvelope {
-        addressee: Some(Addressee {
+        addressee: recipient.direct.is_none().then(|| Addressee {
             subscription: recipient.subscription.clone(),
             is_raw: recipient.is_raw,
             seq: fan_out_batch.seq,
@@ -150,11 +150,11 @@ pub(super) fn deliver<T: Txn>(
             .concat()
             .into(),
         id: recipient.id.clone(),
-        delay_ms: queue.settings().delay_ms,
+        delay_ms: (recipient.direct).map_or(queue.settings().delay_ms, |it| it.delay_ms),
         group_id: fan_out_batch.group_id.clone(),
         deduplication_hash: recipient.deduplication_hash.clone(),
         tenant: fan_out_batch.tenant,
-        deliver_at_ms: 0,
+        deliver_at_ms: recipient.direct.map_or(0, |it| it.deliver_at_ms),
     };
     shard.in_partition(txn, target, &queue, false, |partition, step| {
         send::run(partition, step, &[copy])

@@ -15,6 +15,7 @@ mod purge;
 mod raise_feature_level;
 mod receive;
 mod release;
+mod replace_named;
 mod send;
 mod tick;
 mod truncate_outbox;
@@ -87,14 +88,9 @@ pub(crate) fn run_on_queues<T: Txn>(
         }
         Some(Operation::Receive(receive)) => {
             let (name, version) = (&receive.partition, receive.version);
-            with_partition(
-                shard,
-                txn,
-                name,
-                version,
-                wants_bodies,
-                |partition, step| receive::run(partition, step, receive),
-            )
+            with_partition(shard, txn, name, version, wants_bodies, |it, step| {
+                receive::run(it, step, receive)
+            })
         }
         Some(Operation::Delete(delete)) => {
             let (name, version) = (&delete.partition, delete.version);
@@ -117,6 +113,7 @@ pub(crate) fn run_on_queues<T: Txn>(
             })
         }
         Some(Operation::ActOnMessages(command)) => act_on_messages::run(shard, txn, command),
+        Some(Operation::ReplaceNamed(command)) => replace_named::run(shard, txn, command),
         Some(Operation::ReportCredit(report)) => credit::report(shard, txn, report),
         Some(Operation::GrantCredit(grant)) => credit::grant(shard, txn, grant),
         Some(Operation::Release(release)) => {

@@ -77,7 +77,7 @@ pub(super) fn run<T: Txn>(
 ///
 /// Returns `false` if the batch must go through the outbox instead. This happens in three cases:
 ///
-/// - The batch belongs to a FIFO topic and could overtake earlier messages in the outbox.
+/// - The batch is ordered, and could overtake earlier messages in the outbox.
 /// - The current entry has already copied as many bytes as it is allowed to.
 /// - One of the queues is not configured on this shard or has been dropped. The outbox relay has to
 ///   resolve this.
@@ -86,7 +86,7 @@ fn deliver_locally<T: Txn>(
     txn: &mut T,
     fan_out_batch: &FanOutBatch,
 ) -> Result<bool, StoreError> {
-    let overtakes = fan_out_batch.seq > 0 && shard.outbox.fan_out_batches_for(shard.id) > 0;
+    let overtakes = is_ordered(fan_out_batch) && shard.outbox.fan_out_batches_for(shard.id) > 0;
     if overtakes || shard.moved_bytes >= shard.limits.moved_bytes_max {
         return Ok(false);
     }
@@ -108,6 +108,17 @@ fn deliver_locally<T: Txn>(
         shard.moved_bytes += fan_out_batch.envelope.len();
     }
     Ok(true)
+}
+
+/// Returns `true` if the batch comes from a FIFO topic, or is a direct send to a FIFO queue.
+fn is_ordered(fan_out_batch: &FanOutBatch) -> bool {
+    let is_direct = || {
+        fan_out_batch
+            .recipients
+            .iter()
+            .any(|it| it.direct.is_some())
+    };
+    fan_out_batch.seq > 0 || (!fan_out_batch.group_id.is_empty() && is_direct())
 }
 
 /// Splits a fan-out batch by destination shard. If the copies for one shard would add up to more

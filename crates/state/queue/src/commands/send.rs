@@ -60,7 +60,7 @@ fn store<T: Txn>(
     })
 }
 
-fn well_formed(message: &NewMessage, fifo: bool) -> bool {
+pub(super) fn well_formed(message: &NewMessage, fifo: bool) -> bool {
     let fifo_fields = !message.group_id.is_empty()
         && message.group_id.len() <= GROUP_ID_BYTES_MAX
         && !message.group_id.contains('\0')
@@ -68,7 +68,7 @@ fn well_formed(message: &NewMessage, fifo: bool) -> bool {
     message.id.len() == 16 && (!fifo || fifo_fields)
 }
 
-fn send_one<T: Txn>(
+pub(super) fn send_one<T: Txn>(
     partition: &mut Partition,
     step: &mut Step<'_, T>,
     message: &NewMessage,

@@ -36,6 +36,8 @@ pub struct PartitionStatus {
     /// A number that changes whenever the partition has a new [notice](super::CreditNotice) for
     /// another partition, or 0 if it has none.
     pub credit_sequence: u64,
+    /// Whether the partition stores named messages, which are not a backlog.
+    pub has_names: bool,
 }
 
 impl PartitionStatus {
@@ -50,6 +52,7 @@ impl PartitionStatus {
             in_flight: row.in_flight,
             delayed: row.delayed,
             deliverable: deliverable_in(row, settings),
+            has_names: row.has_names,
             ..PartitionStatus::default()
         }
     }

@@ -5,6 +5,7 @@
 
 mod controls;
 mod entry;
+mod names;
 mod outcome;
 mod row;
 mod run;

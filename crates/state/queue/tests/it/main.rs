@@ -16,6 +16,7 @@ mod golden;
 mod history;
 mod leases;
 mod model;
+mod names;
 mod outcome;
 mod peek;
 mod publish;

@@ -195,6 +195,7 @@ impl Run {
             noisy_tenants: now.noisy_tenants(self.rules),
             noisy_only: now.noisy_only(self.rules),
             credit_sequence: 0,
+            has_names: false,
         };
         same(&format!("status of {id}"), &Some(expected), status)
     }

@@ -94,6 +94,7 @@ fn queues_and_partitions() {
         credit: None,
         ledger: None,
         waiting: 0,
+        has_names: false,
     };
     check(
         "PartitionRow",

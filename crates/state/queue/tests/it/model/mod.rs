@@ -286,7 +286,9 @@ impl Model {
             Operation::ActOnMessages(command) => self.act_on_messages(command),
             Operation::Defer(_) => unreachable!("the generator never produces `Defer`"),
             Operation::Restore(_) => unreachable!("the generator never produces `Restore`"),
-            Operation::Publish(_) => unreachable!("the generator never produces `Publish`"),
+            Operation::Publish(_) | Operation::ReplaceNamed(_) => {
+                unreachable!("the generator never publishes or names a message")
+            }
             Operation::ReportCredit(_) | Operation::GrantCredit(_) => {
                 unreachable!("the generator never sets limits")
             }

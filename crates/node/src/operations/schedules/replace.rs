@@ -1,0 +1,153 @@
+//! Builds and proposes the command that replaces a schedule and enqueues the messages of its run.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use prost::Message;
+use squorum_proto::queue::command::Operation;
+use squorum_proto::queue::{self as proto, RejectionReason};
+use squorum_schedules::{Payload, ReplaceError, Replacement};
+use squorum_types::service::{QueueInfo, SendEntry, ServiceError};
+use squorum_types::{Caller, Feature, ShardId};
+
+use super::partition_of;
+use crate::error::unavailable;
+use crate::operations::Gateway;
+use crate::operations::publish::Admitted;
+use crate::operations::send::Prepared;
+use crate::requests::{OperationError, RequestOptions};
+
+impl Gateway {
+    pub(super) async fn replace_named(
+        &self,
+        caller: &Caller,
+        queue: &Arc<QueueInfo>,
+        replacement: Replacement<'_>,
+    ) -> Result<(), ReplaceError> {
+        if !self.groups.shards.all_have(Feature::Schedules) {
+            let reason = "schedules are not available until every shard has finished upgrading";
+            return Err(unavailable(reason).into());
+        }
+        let partition = partition_of(queue);
+        let shard = self.shard_of(queue, partition)?.id;
+        let mut command = proto::ReplaceNamed {
+            partition: Some(partition.into()),
+            name: replacement.name.to_owned(),
+            expected_seq: replacement.expected_seq,
+            ..proto::ReplaceNamed::default()
+        };
+        let mut admitted = Admitted::default();
+        if let Some((entry, summary)) = replacement.encode() {
+            if replacement.needs_space {
+                self.reserve_space(queue, entry.size_bytes, &mut admitted)
+                    .await?;
+                self.admit_to_disks(shard, queue.id, entry.size_bytes)?;
+            }
+            let key = self.encryptor.message_key(queue).await?;
+            let id = self.new_message_id();
+            let prepared = Prepared::new(caller, false, 0, id, entry, key.as_deref());
+            (command.message, command.summary) = (Some(prepared.message(queue, None)), summary);
+        }
+        if let Some(payload) = &replacement.payload {
+            let publish = Box::pin(self.payload_command(payload, shard, &mut admitted));
+            command.publish = Some(publish.await.map_err(ReplaceError::Payload)?);
+        }
+        let terms = RequestOptions {
+            admission: Some(self.admit_to_memory(caller, 1, command.encoded_len())?),
+            fresh: None,
+        };
+        let build = |queue: &QueueInfo| {
+            Operation::ReplaceNamed(Box::new(proto::ReplaceNamed {
+                version: queue.version,
+                ..command.clone()
+            }))
+        };
+        match self.execute(queue, partition, terms, build).await {
+            Ok(_) => {}
+            Err(OperationError::Rejected(RejectionReason::NameConflict)) => {
+                return Err(ReplaceError::Conflict);
+            }
+            Err(error) => return Err(ReplaceError::Store(error.into())),
+        }
+        if let Some(payload) = &replacement.payload {
+            self.count_payload(caller, payload);
+        }
+        Ok(())
+    }
+
+    /// Builds the part of the command that enqueues a payload. `shard` is the shard of the schedule.
+    async fn payload_command(
+        &self,
+        payload: &Payload,
+        shard: ShardId,
+        admitted: &mut Admitted,
+    ) -> Result<proto::Publish, ServiceError> {
+        match payload {
+            Payload::Publish(publish) => self.publish_command(publish, shard, admitted).await,
+            Payload::Send(caller, queue, entry) => {
+                let publication = self.direct_send(caller, queue, entry.clone(), shard, admitted);
+                Ok(proto::Publish {
+                    publications: vec![publication.await?],
+                })
+            }
+        }
+    }
+
+    /// Addresses an ordinary message to a queue, like a publication with a single recipient.
+    async fn direct_send(
+        &self,
+        caller: &Caller,
+        queue: &QueueInfo,
+        entry: SendEntry,
+        shard: ShardId,
+        admitted: &mut Admitted,
+    ) -> Result<proto::Publication, ServiceError> {
+        let (id, fifo) = (self.new_message_id(), queue.attributes.is_fifo());
+        self.check_not_full(queue).await?;
+        let partition = self.partition_for_copy(queue, id, &entry.group_id, shard)?;
+        self.admit_copy(queue, partition, entry.size_bytes, shard, admitted)
+            .await?;
+        let key = self.encryptor.message_key(queue).await?;
+        let prepared = Prepared::new(caller, fifo, 0, id, entry, key.as_deref());
+        if let Err(error) = prepared.check(queue, self.groups.meta.wall()) {
+            let reason = error.to_string();
+            return Err(ServiceError::Unsupported { reason });
+        }
+        let digest_key = (self.cluster_keys).deduplication_key(queue.deduplication_key)?;
+        let message = prepared.message(queue, digest_key.as_deref());
+        let recipient = proto::Recipient {
+            partition: Some(partition.id.into()),
+            shard: partition.shard.0.into(),
+            id: message.id.clone(),
+            deduplication_hash: message.deduplication_hash,
+            direct: Some(proto::DirectSend {
+                delay_ms: message.delay_ms,
+                deliver_at_ms: message.deliver_at_ms,
+            }),
+            ..proto::Recipient::default()
+        };
+        Ok(proto::Publication {
+            id: message.id,
+            deduplication_hash: Bytes::new(),
+            fan_out_batches: vec![proto::FanOutBatch {
+                envelope: message.envelope,
+                recipients: vec![recipient],
+                group_id: message.group_id,
+                tenant: message.tenant,
+                seq: 0,
+            }],
+        })
+    }
+
+    fn count_payload(&self, caller: &Caller, payload: &Payload) {
+        match payload {
+            Payload::Send(sender, queue, entry) => {
+                let sizes = [entry.size_bytes].into_iter();
+                self.activity.traffic.sent(queue, sender, sizes);
+            }
+            Payload::Publish(publish) => {
+                (publish.publications.iter()).for_each(|it| self.count_copies(caller, it));
+            }
+        }
+    }
+}

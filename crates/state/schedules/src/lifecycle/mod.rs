@@ -1,0 +1,240 @@
+//! The state changes of a schedule, as pure functions of its stored state and the current time.
+
+#[cfg(test)]
+mod tests;
+
+use bytes::Bytes;
+use sha2::{Digest, Sha256};
+use squorum_proto::schedule::{
+    Definition, Failure, LastRun, PendingRun, RunOutcome, Schedule, Summary,
+};
+use squorum_types::Timestamp;
+
+use crate::{CLOCK_STEP_MS_MAX, RunTime, ScheduleError, Timetable, TimetableError};
+
+/// The time after its creation for which a schedule recognizes a retry of the creating request.
+const TOKEN_LIFETIME_MS: u64 = 5 * 60 * 1000;
+const RETRY_DELAY_MIN_MS: u64 = 1_000;
+const RETRY_DELAY_MAX_MS: u64 = 10 * 60 * 1000;
+
+pub fn timetable_of(definition: &Definition) -> Result<Timetable, TimetableError> {
+    let (expression, zone) = (&definition.expression, &definition.time_zone);
+    Timetable::parse(expression, zone, definition.start_ms, definition.end_ms)
+}
+
+/// Returns the scheduled times of the pending run and the runs that follow it.
+pub fn upcoming(schedule: &Schedule) -> impl Iterator<Item = u64> {
+    let timetable = schedule.definition.as_ref().map(timetable_of);
+    let timetable = timetable.and_then(Result::ok);
+    let first = schedule.next.as_ref().map(time_of);
+    let times = std::iter::successors(first, move |it| timetable.as_ref()?.after(*it));
+    times.map(|it| it.at_ms)
+}
+
+/// Gives a schedule a new definition. A schedule without a definition is being created.
+///
+/// The pending run is kept unless the timing or the state changes, so that an update neither restarts
+/// a rate nor repeats a completed run.
+pub fn define(
+    mut schedule: Schedule,
+    definition: Definition,
+    now: Timestamp,
+) -> Result<Schedule, ScheduleError> {
+    let timetable = timetable_of(&definition)?;
+    let old = schedule.definition.take().unwrap_or_default();
+    let timing = |it: &Definition| (it.expression.clone(), it.time_zone.clone());
+    let dates = |it: &Definition| (it.start_ms, it.end_ms);
+    let has_new_timing = timing(&old) != timing(&definition)
+        || (timetable.is_recurring() && dates(&old) != dates(&definition));
+    if has_new_timing && timetable.first(now.0).is_none() {
+        return Err(ScheduleError::NeverRuns);
+    }
+    let last_ms = schedule.last.as_ref().map(|it| it.scheduled_at_ms);
+    let latest_ms = schedule.modified_at_ms.max(last_ms.unwrap_or(0));
+    // The pending run is wrong if it was planned while the clock was far ahead.
+    let is_from_future = latest_ms > now.plus_ms(CLOCK_STEP_MS_MAX).0;
+    let last_ms = last_ms.filter(|it| *it <= now.plus_ms(CLOCK_STEP_MS_MAX).0);
+    let plan = |time| pending(&schedule.id, &definition, &timetable, time);
+    schedule.next = if definition.is_disabled {
+        None
+    } else if has_new_timing || old.is_disabled || is_from_future {
+        // The last run is not repeated, even if the clock has stepped back a little.
+        let first = timetable.first(now.0.max(last_ms.unwrap_or(0)));
+        let first = first.and_then(|first| match last_ms == Some(first.at_ms) {
+            true => timetable.after(first),
+            false => Some(first),
+        });
+        first.map(plan)
+    } else {
+        // A run that is being retried is tried at once, because the update may have repaired it.
+        schedule.next.take().map(|next| match next.failed_attempts {
+            0 => plan(time_of(&next)),
+            _ => PendingRun {
+                due_at_ms: now.0,
+                ..next
+            },
+        })
+    };
+    schedule.definition = Some(definition);
+    schedule.modified_at_ms = now.0;
+    Ok(schedule)
+}
+
+/// Moves the pending run past those that are too old to be made up, and returns their number.
+pub fn skip_missed(schedule: &mut Schedule, timetable: &Timetable, now: Timestamp) -> u64 {
+    let (Some(definition), Some(next)) = (&schedule.definition, &schedule.next) else {
+        return 0;
+    };
+    // The retry policy decides when to give up a run that has been attempted.
+    if next.failed_attempts > 0 {
+        return 0;
+    }
+    // The delay for a flexible window does not count towards the age.
+    let now_ms = now
+        .0
+        .saturating_sub(next.due_at_ms.saturating_sub(next.scheduled_at_ms));
+    let (time, skipped) = timetable.catch_up(time_of(next), now_ms, age_max_ms(definition));
+    if skipped > 0 {
+        schedule.next = Some(pending(&schedule.id, definition, timetable, time));
+        schedule.counts.get_or_insert_default().skipped += skipped;
+    }
+    skipped
+}
+
+/// Returns `true` if the retry policy allows another attempt after the one that has just failed.
+pub fn may_retry(schedule: &Schedule, now: Timestamp) -> bool {
+    let (Some(definition), Some(next)) = (&schedule.definition, &schedule.next) else {
+        return false;
+    };
+    let retries_max = definition.target.as_ref().map_or(0, |it| it.retries_max);
+    let age_ms = now.ms_since(Timestamp(next.first_attempt_at_ms));
+    next.failed_attempts < retries_max
+        && (next.failed_attempts == 0 || age_ms < age_max_ms(definition))
+}
+
+/// Records a failed attempt, and delays the next one exponentially.
+pub fn retry(mut schedule: Schedule, failure: Failure, now: Timestamp) -> Schedule {
+    let next = schedule.next.get_or_insert_default();
+    if next.failed_attempts == 0 {
+        next.first_attempt_at_ms = now.0;
+    }
+    let delay_ms = RETRY_DELAY_MIN_MS << next.failed_attempts.min(u32::BITS);
+    next.due_at_ms = now.plus_ms(delay_ms.min(RETRY_DELAY_MAX_MS)).0;
+    next.failed_attempts = next.failed_attempts.saturating_add(1);
+    next.failure = Some(failure);
+    schedule
+}
+
+/// Ends the pending run, and returns what remains of the schedule.
+///
+/// The next run is computed from the scheduled time and not from `now`, so that a clock that steps
+/// back cannot repeat a run.
+pub fn finish(
+    mut schedule: Schedule,
+    timetable: &Timetable,
+    (outcome, failure): (RunOutcome, Option<Failure>),
+    now: Timestamp,
+) -> Option<Schedule> {
+    let (definition, ended) = (schedule.definition.as_ref()?, schedule.next.take()?);
+    let next = timetable.after(time_of(&ended));
+    schedule.next = next.map(|time| pending(&schedule.id, definition, timetable, time));
+    if schedule.next.is_none() && definition.is_deleted_after_completion {
+        return tombstone(&schedule.name, &summary(&schedule), now);
+    }
+    let counts = schedule.counts.get_or_insert_default();
+    match outcome {
+        RunOutcome::Enqueued => counts.enqueued += 1,
+        _ => counts.failed += 1,
+    }
+    schedule.last = Some(LastRun {
+        scheduled_at_ms: ended.scheduled_at_ms,
+        ended_at_ms: now.0,
+        outcome: outcome.into(),
+        failure,
+    });
+    Some(schedule)
+}
+
+/// Returns the tombstone that replaces a schedule which ends at `now`, if it needs one. Without it, a
+/// late retry of the creating request would create the schedule again.
+pub fn tombstone(name: &str, ended: &Summary, now: Timestamp) -> Option<Schedule> {
+    let expires_at = Timestamp(ended.created_at_ms).plus_ms(TOKEN_LIFETIME_MS);
+    (!ended.token_digest.is_empty() && now < expires_at).then(|| Schedule {
+        name: name.to_owned(),
+        created_at_ms: ended.created_at_ms,
+        token_digest: ended.token_digest.clone(),
+        next: Some(PendingRun {
+            due_at_ms: expires_at.min(now.plus_ms(TOKEN_LIFETIME_MS)).0,
+            ..PendingRun::default()
+        }),
+        ..Schedule::default()
+    })
+}
+
+pub fn summary(schedule: &Schedule) -> Summary {
+    let common = Summary {
+        is_tombstone: schedule.definition.is_none(),
+        token_digest: schedule.token_digest.clone(),
+        created_at_ms: schedule.created_at_ms,
+        modified_at_ms: schedule.modified_at_ms,
+        ..Summary::default()
+    };
+    let Some(definition) = &schedule.definition else {
+        return common;
+    };
+    let (next, last) = (schedule.next.as_ref(), schedule.last.as_ref());
+    Summary {
+        is_disabled: definition.is_disabled,
+        expression: definition.expression.clone(),
+        time_zone: definition.time_zone.clone(),
+        target_arn: (definition.target.as_ref()).map_or_else(String::new, |it| it.arn.clone()),
+        next_run_at_ms: next.map(|it| it.scheduled_at_ms),
+        failed_attempts: next.map_or(0, |it| it.failed_attempts),
+        last_run_at_ms: last.map(|it| it.scheduled_at_ms),
+        last_outcome: last.map_or(0, |it| it.outcome),
+        ..common
+    }
+}
+
+pub(crate) fn token_digest(token: &str) -> Bytes {
+    Bytes::copy_from_slice(&digest(&[token.as_bytes()]))
+}
+
+/// Identifies a run. Consumers may store the result, so it must never change.
+pub(crate) fn execution_id(schedule_id: &[u8], scheduled_at_ms: u64) -> [u8; 16] {
+    digest(&[schedule_id, &scheduled_at_ms.to_be_bytes()])
+}
+
+fn digest(parts: &[&[u8]]) -> [u8; 16] {
+    let hash = Sha256::digest(parts.concat());
+    std::array::from_fn(|index| hash[index])
+}
+
+/// Plans the first attempt at a run. A flexible window delays it, but never beyond the next run.
+fn pending(id: &[u8], definition: &Definition, timetable: &Timetable, time: RunTime) -> PendingRun {
+    let mut window_ms = u64::from(definition.window_minutes) * 60_000;
+    if window_ms > 0
+        && let Some(following) = timetable.after(time)
+    {
+        window_ms = window_ms.min(following.at_ms.saturating_sub(time.at_ms));
+    }
+    let random = u128::from_be_bytes(execution_id(id, time.at_ms)) as u64;
+    PendingRun {
+        scheduled_at_ms: time.at_ms,
+        local_s: time.local_s,
+        due_at_ms: time.at_ms + random.checked_rem(window_ms).unwrap_or(0),
+        ..PendingRun::default()
+    }
+}
+
+fn time_of(run: &PendingRun) -> RunTime {
+    RunTime {
+        at_ms: run.scheduled_at_ms,
+        local_s: run.local_s,
+    }
+}
+
+fn age_max_ms(definition: &Definition) -> u64 {
+    let seconds = definition.target.as_ref().map(|it| it.age_max_seconds);
+    u64::from(seconds.unwrap_or_default()) * 1000
+}

@@ -1,0 +1,258 @@
+//! Creates, reads, updates, deletes and lists schedules.
+//!
+//! Every change is conditional on the sequence number that was read. If a run or another request
+//! replaces the schedule first, the change is planned again.
+
+use std::sync::Arc;
+
+use squorum_proto::schedule::{Definition, Schedule, Summary};
+use squorum_types::service::{QueueInfo, ServiceError};
+use squorum_types::{AccountId, Caller, Region};
+
+use crate::{
+    Entry, GroupArn, ReplaceError, Replacement, ScheduleArn, ScheduleError, ScheduleStore,
+    StoredSchedule, groups, lifecycle,
+};
+
+const ATTEMPTS_MAX: usize = 32;
+/// Maximum number of reads for one page of a list, and of the entries that each of them returns.
+const READS_MAX: usize = 64;
+const ENTRIES_MAX: usize = 1_000;
+
+/// A request to create or update a schedule. The definition has been validated, except for its timing.
+#[derive(Clone, Debug)]
+pub struct Request<'a> {
+    pub arn: &'a ScheduleArn,
+    pub definition: Definition,
+    /// The `ClientToken`, which makes a retried creation succeed without running the schedule twice.
+    pub token: Option<&'a str>,
+    pub base_url: &'a str,
+}
+
+pub async fn create(
+    store: &dyn ScheduleStore,
+    caller: &Caller,
+    request: Request<'_>,
+) -> Result<(), ScheduleError> {
+    let (name, now) = (request.arn.name(), store.now());
+    let token_digest = request.token.map(lifecycle::token_digest);
+    let blank = Schedule {
+        name: name.to_owned(),
+        id: groups::random_id(store),
+        created_at_ms: now.0,
+        token_digest: token_digest.clone().unwrap_or_default(),
+        base_url: request.base_url.to_owned(),
+        ..Schedule::default()
+    };
+    let schedule = lifecycle::define(blank, request.definition, now)?;
+    let queue = groups::ensure_queue(store, caller, &request.arn.group).await?;
+    let place = Place::new(store, request.arn, queue);
+    let mut expected_seq = 0;
+    for _ in 0..ATTEMPTS_MAX {
+        if place.replace(caller, expected_seq, Some(&schedule)).await? {
+            return Ok(());
+        }
+        expected_seq = match place.entry().await? {
+            Some(old) if Some(&old.summary.token_digest) == token_digest.as_ref() => return Ok(()),
+            Some(old) if old.summary.is_tombstone => old.seq,
+            Some(_) => return Err(ScheduleError::ScheduleExists(name.to_owned())),
+            None => 0,
+        };
+    }
+    Err(ScheduleError::Contended(name.to_owned()))
+}
+
+/// Returns a schedule, which is never a tombstone.
+pub async fn get(store: &dyn ScheduleStore, arn: &ScheduleArn) -> Result<Schedule, ScheduleError> {
+    Ok(Place::find(store, arn).await?.read().await?.schedule)
+}
+
+pub async fn update(
+    store: &dyn ScheduleStore,
+    caller: &Caller,
+    request: Request<'_>,
+) -> Result<(), ScheduleError> {
+    lifecycle::timetable_of(&request.definition)?;
+    let place = Place::find(store, request.arn).await?;
+    for _ in 0..ATTEMPTS_MAX {
+        let StoredSchedule { seq, mut schedule } = place.read().await?;
+        request.base_url.clone_into(&mut schedule.base_url);
+        let schedule = lifecycle::define(schedule, request.definition.clone(), store.now())?;
+        if place.replace(caller, seq, Some(&schedule)).await? {
+            return Ok(());
+        }
+    }
+    Err(ScheduleError::Contended(request.arn.name().to_owned()))
+}
+
+/// Deletes a schedule. No run commits after this has returned. It works even if the definition cannot
+/// be read.
+pub async fn delete(
+    store: &dyn ScheduleStore,
+    caller: &Caller,
+    arn: &ScheduleArn,
+) -> Result<(), ScheduleError> {
+    let place = Place::find(store, arn).await?;
+    for _ in 0..ATTEMPTS_MAX {
+        let old = place.entry().await?.filter(|it| !it.summary.is_tombstone);
+        let old = old.ok_or_else(|| no_schedule(arn))?;
+        let tombstone = lifecycle::tombstone(arn.name(), &old.summary, store.now());
+        if place.replace(caller, old.seq, tombstone.as_ref()).await? {
+            return Ok(());
+        }
+    }
+    Err(ScheduleError::Contended(arn.name().to_owned()))
+}
+
+/// Selects a page of the schedules of an account in a region, sorted by group and name.
+#[derive(Clone, Debug)]
+pub struct Query<'a> {
+    pub region: &'a Region,
+    pub account: &'a AccountId,
+    /// The name of a group, or `None` for all groups.
+    pub group: Option<&'a str>,
+    pub prefix: &'a str,
+    pub is_disabled: Option<bool>,
+    /// The `next` of the previous page, or empty for the first page.
+    pub after: &'a str,
+    pub count_max: usize,
+}
+
+/// The work for a page is limited, so it may be short or empty although more pages follow.
+#[derive(Clone, Debug, Default)]
+pub struct Page {
+    pub schedules: Vec<(ScheduleArn, Summary)>,
+    /// The position at which the list continues, in the form `GROUP/NAME`.
+    pub next: Option<String>,
+}
+
+pub async fn list(store: &dyn ScheduleStore, query: Query<'_>) -> Result<Page, ScheduleError> {
+    let (after_group, after_name) = query.after.split_once('/').unwrap_or_default();
+    let all = groups::list(store, query.region, query.account)?.into_iter();
+    let all = all.filter_map(|group| Some((GroupArn::parse(&group.arn)?, group)));
+    let selected = all.filter(|(arn, _)| query.group.is_none_or(|name| name == arn.name()));
+    let selected = Vec::from_iter(selected);
+    if let (Some(name), []) = (query.group, selected.as_slice()) {
+        return Err(ScheduleError::NoGroup(name.to_owned()));
+    }
+    let (mut page, mut reads) = (Page::default(), 0);
+    for (arn, group) in selected.iter().filter(|(it, _)| it.name() >= after_group) {
+        let Some(queue) = groups::find_queue(store, group).await? else {
+            continue;
+        };
+        let is_resumed = arn.name() == after_group;
+        let mut after = if is_resumed { after_name } else { "" }.to_owned();
+        loop {
+            let entries = match reads < READS_MAX {
+                true => store.list_entries(&queue, query.prefix, &after, ENTRIES_MAX),
+                false => return Ok(page.continued_at(arn, &after)),
+            };
+            let entries = match entries.await {
+                Err(ServiceError::QueueDoesNotExist) => Vec::new(),
+                entries => entries?,
+            };
+            let is_last = entries.len() < ENTRIES_MAX;
+            reads += 1;
+            for Entry { name, summary, .. } in entries {
+                let has_state = query.is_disabled.is_none_or(|it| it == summary.is_disabled);
+                if has_state && !summary.is_tombstone {
+                    if page.schedules.len() >= query.count_max {
+                        return Ok(page.continued_at(arn, &after));
+                    }
+                    (page.schedules).extend(arn.schedule(&name).map(|arn| (arn, summary)));
+                }
+                after = name;
+            }
+            if is_last {
+                break;
+            }
+        }
+    }
+    Ok(page)
+}
+
+impl Page {
+    fn continued_at(mut self, group: &GroupArn, name: &str) -> Page {
+        self.next = Some(format!("{}/{name}", group.name()));
+        self
+    }
+}
+
+/// The place of one schedule in the queue of its group.
+struct Place<'a> {
+    store: &'a dyn ScheduleStore,
+    arn: &'a ScheduleArn,
+    queue: Arc<QueueInfo>,
+}
+
+impl<'a> Place<'a> {
+    fn new(store: &'a dyn ScheduleStore, arn: &'a ScheduleArn, queue: Arc<QueueInfo>) -> Self {
+        Place { store, arn, queue }
+    }
+
+    async fn find(
+        store: &'a dyn ScheduleStore,
+        arn: &'a ScheduleArn,
+    ) -> Result<Self, ScheduleError> {
+        let group = groups::find(store, &arn.group)?.value;
+        let queue = groups::find_queue(store, &group).await?;
+        Ok(Place::new(
+            store,
+            arn,
+            queue.ok_or_else(|| no_schedule(arn))?,
+        ))
+    }
+
+    async fn entry(&self) -> Result<Option<Entry>, ScheduleError> {
+        let entry = self.store.find_entry(&self.queue, self.arn.name()).await;
+        entry.map_err(|error| self.error(error))
+    }
+
+    async fn read(&self) -> Result<StoredSchedule, ScheduleError> {
+        let stored = self.store.read_schedule(&self.queue, self.arn.name()).await;
+        let stored = stored.map_err(|error| self.error(error))?;
+        let stored = stored.filter(|it| it.schedule.definition.is_some());
+        stored.ok_or_else(|| no_schedule(self.arn))
+    }
+
+    /// Returns `false` if the name no longer belongs to the expected message.
+    async fn replace(
+        &self,
+        caller: &Caller,
+        expected_seq: u64,
+        schedule: Option<&Schedule>,
+    ) -> Result<bool, ScheduleError> {
+        // A user must be able to disable a schedule whose runs have filled the disk.
+        let definition = schedule.and_then(|it| it.definition.as_ref());
+        let replacement = Replacement {
+            name: self.arn.name(),
+            expected_seq,
+            schedule,
+            payload: None,
+            needs_space: definition.is_some_and(|it| expected_seq == 0 || !it.is_disabled),
+        };
+        let replaced = self
+            .store
+            .replace_schedule(caller, &self.queue, replacement);
+        match replaced.await {
+            Ok(()) => Ok(true),
+            Err(ReplaceError::Conflict) => Ok(false),
+            Err(ReplaceError::Payload(error) | ReplaceError::Store(error)) => {
+                Err(self.error(error))
+            }
+        }
+    }
+
+    fn error(&self, error: ServiceError) -> ScheduleError {
+        match error {
+            ServiceError::QueueDoesNotExist => {
+                ScheduleError::NoGroup(self.arn.group.name().to_owned())
+            }
+            error => error.into(),
+        }
+    }
+}
+
+fn no_schedule(arn: &ScheduleArn) -> ScheduleError {
+    ScheduleError::NoSchedule(arn.name().to_owned())
+}
