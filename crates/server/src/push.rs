@@ -1,8 +1,8 @@
-//! Starts the runner that calls functions and HTTP endpoints.
+//! Starts the runner that calls functions and HTTP endpoints, and runs schedules.
 
 use std::sync::Arc;
 
-use squorum_aws::{MappingAuthorizer, may_deliver};
+use squorum_aws::{MappingAuthorizer, Server, may_deliver};
 use squorum_identities::{AccessState, Identities};
 use squorum_node::Gateway;
 use squorum_pipeline::{AccessError, Pipeline};
@@ -14,12 +14,14 @@ use crate::configuration::Configuration;
 pub(crate) fn runner(
     gateway: &Arc<Gateway>,
     pipeline: &Arc<Pipeline>,
+    server: &Server,
     configuration: &Configuration,
 ) -> Runner {
     let options = RunnerOptions {
         http_requests_max: configuration.open_files.push_requests,
         may_dead_letter: dead_letter_policy(Arc::clone(gateway), Arc::clone(pipeline)),
         mapping_denial: mapping_policy(Arc::clone(gateway), Arc::clone(pipeline)),
+        targets: server.schedule_targets(),
         transport: None,
     };
     Runner::new(gateway.clone(), options)

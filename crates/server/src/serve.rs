@@ -166,7 +166,7 @@ async fn serve(
     if let Some(lost) = directory.replaced()? {
         raft.spawn(storage::delete_quarantined(node.clone(), lost, directory));
     }
-    let runner = push::runner(node.gateway(), &pipeline, configuration);
+    let runner = push::runner(node.gateway(), &pipeline, &server, configuration);
     running_sender.send_replace(Some(Running::new(node.clone(), &server, pipeline)));
 
     let (shutdown_requested, expulsion) =

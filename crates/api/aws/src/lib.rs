@@ -1,12 +1,12 @@
-//! The SQS port, which serves the Amazon SQS, SNS, Lambda, IAM and STS APIs.
+//! The SQS port, which serves the Amazon SQS, SNS, Lambda, EventBridge Scheduler, IAM and STS APIs.
 //!
 //! ```text
 //! port                 reads a request and routes it to a service
 //!    │
 //! sqs, sns, lambda,    one folder per service, with its actions, permissions and errors
-//! iam, sts
+//! scheduler, iam, sts
 //!    │
-//! protocol, shape      the AWS JSON 1.0 and Query protocols
+//! protocol, shape      the AWS JSON 1.0, Query and REST protocols
 //! ```
 //!
 //! Each service implements the `Operation` trait of `squorum-pipeline`, which authenticates,
@@ -32,6 +32,7 @@ mod offload;
 mod port;
 mod protocol;
 mod resource_policy;
+mod scheduler;
 mod shape;
 mod sns;
 mod sqs;

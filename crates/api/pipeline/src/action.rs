@@ -20,9 +20,15 @@ impl Action<'_> {
             && !matches!(self.name, "GetQueueUrl" | "GetQueueAttributes")
     }
 
-    /// Returns `true` if the action changes a queue, a topic, a mapping or an identity.
+    /// Returns `true` if the action changes a queue, a topic, a mapping, a schedule group or an
+    /// identity.
     pub(crate) fn changes_metadata(&self) -> bool {
-        self.category == Category::Write && matches!(self.service, "sqs" | "sns" | "lambda" | "iam")
+        let has_records = match self.service {
+            // A schedule is stored on a shard, like a message.
+            "scheduler" => !self.name.ends_with("Schedule"),
+            service => matches!(service, "sqs" | "sns" | "lambda" | "iam"),
+        };
+        self.category == Category::Write && has_records
     }
 }
 

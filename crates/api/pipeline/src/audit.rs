@@ -50,7 +50,7 @@ pub(crate) struct AuditEvent {
 }
 
 /// Returns the timestamp and the ID of a new audit event.
-fn stamp(records: &dyn Records) -> (Timestamp, MessageId) {
+pub(crate) fn stamp(records: &dyn Records) -> (Timestamp, MessageId) {
     let mut random = [0; 16];
     records.entropy().fill(&mut random);
     (records.now(), MessageId::from_random(random))

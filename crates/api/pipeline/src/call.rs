@@ -280,25 +280,9 @@ impl<'a> Call<'a> {
         permission: &str,
         access: &AccessRequest<'_>,
     ) -> Result<(), AccessError> {
-        let now = self.requester.now;
-        match self
-            .pipeline
-            .evaluate_background(service, now, permission, access)
-        {
-            Err(AccessError::Denied(denial)) if self.requester.state == AccessState::Prepared => {
-                self.pipeline.denials.record(ObservedDenial {
-                    access_key_id: service.arn(),
-                    source_address: service.source_arn().unwrap_or_default().to_owned(),
-                    action: permission.to_owned(),
-                    resource: access.resource.arn.clone(),
-                    reason: denial.to_string(),
-                    count: 1,
-                    last_at: now,
-                });
-                Ok(())
-            }
-            result => result,
-        }
+        let source = service.source_arn().unwrap_or_default();
+        self.background()
+            .authorize(service, source, permission, access)
     }
 
     /// Authenticates the request again, and returns a new `Call`.

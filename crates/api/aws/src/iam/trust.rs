@@ -1,9 +1,12 @@
 //! Trust policies, which specify the principals that may assume a role.
 
-use squorum_identities::named_principals;
-use squorum_policy::PolicyKind;
+use std::sync::Arc;
+
+use squorum_identities::{named_principals, role_arn};
+use squorum_policy::{Policy, PolicyKind};
 use squorum_proto::identity::Role;
-use squorum_records::Records;
+use squorum_records::{RecordError, RecordKey, Records, TypedRecords};
+use squorum_types::AccountId;
 
 use super::documents;
 use super::error::IamError;
@@ -26,10 +29,25 @@ pub(super) fn set(
 
 /// Returns the role's effective trust policy. If the policy refers to a user or role that has since
 /// been deleted, the returned policy contains that principal's unique ID in place of the ARN.
-pub(crate) fn current(identities: &dyn Records, role: &Role) -> Result<String, IamError> {
-    Ok(named_principals::effective(
-        identities,
-        &role.trust_policy,
-        &role.principals,
-    )?)
+pub(super) fn current(identities: &dyn Records, role: &Role) -> Result<String, RecordError> {
+    named_principals::effective(identities, &role.trust_policy, &role.principals)
+}
+
+/// Loads a role and its trust policy. Returns `None` unless `account` has a role with this ARN.
+pub(crate) fn find_role(
+    identities: &dyn Records,
+    account: &AccountId,
+    arn: &str,
+) -> Result<Option<(Role, Arc<Policy>)>, RecordError> {
+    let name = arn.rsplit('/').next().unwrap_or_default();
+    let role = identities.get::<Role>(&RecordKey::role(account, name))?;
+    let has_arn = |role: &Role| role.entity.as_ref().is_some_and(|it| role_arn(it) == arn);
+    let Some(role) = role.map(|it| it.value).filter(has_arn) else {
+        return Ok(None);
+    };
+    let policy = Policy::parse(&current(identities, &role)?, PolicyKind::Trust);
+    let policy = policy.map_err(|error| RecordError::Internal {
+        reason: format!("could not parse the trust policy of {arn}: {error}"),
+    })?;
+    Ok(Some((role, Arc::new(policy))))
 }

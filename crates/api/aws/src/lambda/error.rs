@@ -2,16 +2,12 @@
 
 use std::fmt::Display;
 
-use http::HeaderValue;
-use serde_json::json;
 use squorum_pipeline::AccessError;
 use squorum_records::{ChangeError, RecordError};
 use squorum_types::service::ServiceError;
 use thiserror::Error;
 
-use crate::protocol::{Fault, Response, ResponseClass, echo};
-
-pub(super) const JSON: HeaderValue = HeaderValue::from_static("application/json");
+use crate::protocol::{Fault, Response, echo, rest};
 
 #[derive(Clone, Debug, Error)]
 pub(crate) enum LambdaError {
@@ -54,24 +50,8 @@ pub(super) fn violation(value: impl Display, member: &str, rule: impl Display) -
 
 impl LambdaError {
     pub(crate) fn response(&self) -> Response {
-        let fault = self.fault();
-        let code = match fault.json_type.split_once('#') {
-            Some((_, code)) => code,
-            None => fault.json_type,
-        };
-        let key = if fault.has_capital_message {
-            "Message"
-        } else {
-            "message"
-        };
-        let mut body = json!({key: fault.message});
-        if !matches!(self, LambdaError::Validation(_) | LambdaError::Access(_)) {
-            body["Type"] = "User".into();
-        }
-        Response {
-            error_type: Some(code),
-            ..Response::failure(&fault, JSON, body.to_string().into())
-        }
+        let has_type = !matches!(self, LambdaError::Validation(_) | LambdaError::Access(_));
+        rest::failure(&self.fault(), has_type.then_some("User"))
     }
 
     fn fault(&self) -> Fault {
@@ -86,17 +66,8 @@ impl LambdaError {
             LambdaError::Access(error) => return error.into(),
         };
         Fault {
-            json_type: code,
-            query_code: code,
-            status,
-            class: match status {
-                429 => ResponseClass::Throttled,
-                _ => ResponseClass::ClientError,
-            },
-            message: self.to_string(),
-            query_message: None,
             has_capital_message: status == 404,
-            closes_connection: false,
+            ..rest::fault(status, code, self.to_string())
         }
     }
 }

@@ -135,7 +135,7 @@ pub(super) async fn delete(context: &Context<'_>) -> Result<Value, LambdaError> 
 }
 
 pub(super) fn list(context: &Context<'_>) -> Result<Value, LambdaError> {
-    let value = |name| context.route.values(name).next();
+    let value = |name| context.route.query.values(name).next();
     let count = value("MaxItems").map(|text| {
         text.parse()
             .map_err(|_| violation(text, "maxItems", "be a number"))

@@ -1,26 +1,23 @@
 //! Connects the Lambda API to the request pipeline.
 
 use bytes::Bytes;
-use serde_json::{Map, Value};
+use serde_json::Value;
 use squorum_functions::{FunctionArn, MappingArn, records};
 use squorum_pipeline::{AccessRequest, Call, Requirement, Resource};
 use squorum_proto::push::Mapping;
 use squorum_records::TypedRecords;
 use squorum_records::{ChangeError, Record};
 use squorum_types::Feature;
-use squorum_types::parse_cost::has_more_values;
 use squorum_types::service::Authorized;
 
-use super::error::{JSON, invalid, violation};
+use super::error::{invalid, violation};
 use super::route::Action;
 use super::{LambdaError, Route, functions, mappings, render, tags};
-use crate::protocol::{Response, echo, truncate};
+use crate::protocol::{Response, echo, rest, truncate};
 
 const KIND: &str = "AWS::Lambda::EventSourceMapping";
 /// Maximum size of a request body. The largest valid request has 10 filters and 50 tags.
 const BODY_BYTES_MAX: usize = 256 * 1024;
-/// Maximum number of JSON values in a body. A valid request has fewer than 200.
-const VALUES_MAX: usize = 1_024;
 
 pub(crate) struct Operation<'r> {
     route: Route,
@@ -90,7 +87,7 @@ impl<'r> Operation<'r> {
         access.keys.add_request_tags(tags);
         access
             .keys
-            .add_tag_keys(self.route.values("tagKeys").map(truncate));
+            .add_tag_keys(self.route.query.values("tagKeys").map(truncate));
         access
     }
 }
@@ -175,18 +172,7 @@ impl squorum_pipeline::Operation for Operation<'_> {
     }
 
     fn decode(&mut self) -> Result<Value, LambdaError> {
-        let body = match self.body.trim_ascii() {
-            [] => Ok(Map::new()),
-            body if body.len() > BODY_BYTES_MAX || has_more_values(body, VALUES_MAX) => {
-                Err(format!(
-                    "the body is too large; the limits are {BODY_BYTES_MAX} bytes and {VALUES_MAX} values"
-                ))
-            }
-            body => serde_json::from_slice(body).map_err(|error| echo(&error.to_string())),
-        };
-        let mut members = body.map_err(LambdaError::InvalidContent)?;
-        members.retain(|_, value| !value.is_null());
-        Ok(members.into())
+        rest::parse_body(self.body, BODY_BYTES_MAX).map_err(LambdaError::InvalidContent)
     }
 
     fn parameters(&self, body: &Value) -> Option<Value> {
@@ -199,11 +185,11 @@ impl squorum_pipeline::Operation for Operation<'_> {
         if !self.route.resource.is_empty() {
             parameters[name] = self.route.resource.as_str().into();
         }
-        for (name, _) in &self.route.query {
+        for (name, _) in &self.route.query.0 {
             match name.as_str() {
-                "tagKeys" => parameters["TagKeys"] = self.route.values(name).collect(),
+                "tagKeys" => parameters["TagKeys"] = self.route.query.values(name).collect(),
                 "EventSourceArn" | "FunctionName" => {
-                    parameters[name] = self.route.values(name).next().into()
+                    parameters[name] = self.route.query.values(name).next().into()
                 }
                 _ => {}
             }
@@ -243,7 +229,7 @@ impl squorum_pipeline::Operation for Operation<'_> {
             Action::CreateEventSourceMapping | Action::UpdateEventSourceMapping => {
                 body["FunctionName"].as_str()
             }
-            Action::ListEventSourceMappings => route.values("FunctionName").next(),
+            Action::ListEventSourceMappings => route.query.values("FunctionName").next(),
             Action::GetFunction | Action::GetFunctionConfiguration => Some(route.resource.as_str()),
             _ => None,
         };
@@ -317,9 +303,6 @@ impl squorum_pipeline::Operation for Operation<'_> {
             ) => (202, body.to_string()),
             (Ok(Some(body)), _) => (200, body.to_string()),
         };
-        Response {
-            status,
-            ..Response::success(JSON, body.into())
-        }
+        rest::success(status, body)
     }
 }

@@ -4,6 +4,8 @@ use serde_json::{Value, json};
 use squorum_functions::records;
 use squorum_proto::push::Mapping;
 
+use crate::protocol::rest::without_nulls;
+
 /// Formats a mapping that is not being changed.
 pub(super) fn settled(mapping: &Mapping) -> Value {
     in_state(
@@ -47,11 +49,4 @@ pub(super) fn in_state(mapping: &Mapping, state: &str) -> Value {
         "MetricsConfig": mapping.has_event_count_metrics.then(|| json!({"Metrics": ["EventCount"]})),
         "KMSKeyArn": Some(&mapping.kms_key_arn).filter(|arn| !arn.is_empty()),
     }))
-}
-
-fn without_nulls(mut object: Value) -> Value {
-    if let Value::Object(members) = &mut object {
-        members.retain(|_, member| !member.is_null());
-    }
-    object
 }

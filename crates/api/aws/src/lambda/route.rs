@@ -1,15 +1,12 @@
 //! Determines the action of a request from its method and path.
 
 use http::request::Parts;
-use percent_encoding::percent_decode_str;
 use squorum_pipeline::{Category, Permission, Signature};
 use squorum_sigv4::is_normal_path;
 
 use super::{LambdaError, SERVICE};
 use crate::protocol::Response;
-
-/// Maximum number of query parameters that are read. `UntagResource` has one for each tag.
-const PARAMETERS_MAX: usize = 128;
+use crate::protocol::rest::{Query, decode};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Action {
@@ -30,7 +27,7 @@ pub(crate) struct Route {
     pub(super) action: Action,
     /// The decoded UUID, ARN or function name in the path, or an empty string if there is none.
     pub(super) resource: String,
-    pub(super) query: Vec<(String, String)>,
+    pub(super) query: Query,
 }
 
 /// Returns `true` if the path starts with the version of a Lambda API, such as `/2015-03-31/`. The
@@ -65,20 +62,11 @@ impl Route {
             }
             _ => return Err(Box::new(LambdaError::Unsupported.response())),
         };
-        let pairs = head.uri.query().unwrap_or_default().split('&');
-        let pairs = pairs.filter_map(|pair| pair.split_once('='));
-        let query = pairs.map(|(name, value)| (decode(name), decode(&value.replace('+', " "))));
         Ok(Route {
             action,
             resource: decode(resource),
-            query: query.take(PARAMETERS_MAX).collect(),
+            query: Query::of(head),
         })
-    }
-
-    /// Returns all values of a query parameter.
-    pub(super) fn values<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
-        let found = self.query.iter().filter(move |(key, _)| key == name);
-        found.map(|(_, value)| value.as_str())
     }
 }
 
@@ -105,8 +93,4 @@ impl Action {
             category,
         }
     }
-}
-
-fn decode(text: &str) -> String {
-    percent_decode_str(text).decode_utf8_lossy().into_owned()
 }

@@ -39,7 +39,7 @@ pub(super) async fn change(context: &Context<'_>) -> Result<(), LambdaError> {
             Action::TagResource => add(&mut new, &context.body["Tags"])?,
             _ => new
                 .tags
-                .retain(|key, _| context.route.values("tagKeys").all(|it| it != key)),
+                .retain(|key, _| context.route.query.values("tagKeys").all(|it| it != key)),
         }
         Ok((records::replace(arn, Some(&old), Some(&new)), ()))
     };

@@ -16,13 +16,13 @@ use squorum_types::{Entropy, MessageId, Timestamp};
 
 use super::metrics::PendingRequest;
 use super::other_services;
-use super::route::Route;
+use super::route::{Route, is_for_scheduler};
 use crate::hex::uuid;
 use crate::offload::Offload;
 use crate::protocol::{Protocol, Response, protocol_of};
 use crate::sns::Sns;
 use crate::sqs::{ApiError, MissingQueue};
-use crate::{iam, lambda, sns, sqs, sts};
+use crate::{iam, lambda, scheduler, sns, sqs, sts};
 use squorum_pipeline::Backend;
 
 /// Maximum length of a `Host` header that we will copy into queue URLs. This allows for the longest
@@ -42,7 +42,7 @@ pub(crate) struct FrontEnd {
     entropy: Arc<dyn Entropy>,
     /// The scheme and host to use in queue URLs. If `None`, the request's `Host` header is used.
     public_url: Option<String>,
-    pipeline: Arc<Pipeline>,
+    pub(super) pipeline: Arc<Pipeline>,
     pub(super) sns: Arc<Sns>,
     large_requests: Offload,
 }
@@ -263,6 +263,7 @@ impl Port for Exchange<'_> {
         Action {
             service: match lambda::matches(self.request.head) {
                 true => lambda::SERVICE,
+                false if is_for_scheduler(self.request.head) => scheduler::SERVICE,
                 false => sqs::SERVICE,
             },
             name: "",
@@ -278,6 +279,9 @@ impl Port for Exchange<'_> {
             _ if self.is_overloaded || backend.is_being_restored() => Err(AccessError::Unavailable),
             _ if lambda::matches(self.request.head) => {
                 Ok(Authentication::Signature(&[lambda::SERVICE]))
+            }
+            _ if is_for_scheduler(self.request.head) => {
+                Ok(Authentication::Signature(&[scheduler::SERVICE]))
             }
             // SQS is the only service that uses AWS JSON, so the request must be signed for SQS.
             Protocol::Json => Ok(Authentication::Signature(&[sqs::SERVICE])),
@@ -342,6 +346,9 @@ impl Port for Exchange<'_> {
                     .await
             }
             Route::Lambda(route) => Box::pin(call.run(lambda::Operation::new(route, body))).await,
+            Route::Scheduler(route) => {
+                Box::pin(call.run(scheduler::Operation::new(route, body, base_url))).await
+            }
             Route::SigningCertificate => call.run(sns::GetCertificate).await,
         }
     }
@@ -353,6 +360,7 @@ impl Port for Exchange<'_> {
         match other_services::rejection(head, &start, id) {
             Some(response) => response,
             None if lambda::matches(head) => lambda::LambdaError::from(error).response(),
+            None if is_for_scheduler(head) => scheduler::SchedulerError::from(error).response(),
             None => ApiError::from(error).response(self.protocol, id),
         }
     }

@@ -1,4 +1,4 @@
-//! Lets the node call its own SQS, SNS, IAM and Lambda APIs without a connection or credentials.
+//! Lets the node call its own AWS APIs without a connection or credentials.
 //!
 //! The requests pass through the pipeline with the authority of the node's owner, so they are
 //! validated and audited like any other. No socket leads to this code.
@@ -21,7 +21,7 @@ use crate::hex::uuid;
 use crate::protocol::{Response, protocol_of};
 use crate::sns::Sns;
 use crate::sqs::{ApiError, MissingQueue};
-use crate::{iam, lambda, sns, sqs};
+use crate::{iam, lambda, scheduler, sns, sqs};
 use squorum_pipeline::Backend;
 
 /// A client that acts as the root user of one account, and to which no policy applies.
@@ -136,6 +136,9 @@ impl Port for Exchange<'_> {
             }
             Ok(Route::Lambda(route)) => {
                 Box::pin(call.run(lambda::Operation::new(route, body))).await
+            }
+            Ok(Route::Scheduler(route)) => {
+                Box::pin(call.run(scheduler::Operation::new(route, body, base_url))).await
             }
             Ok(Route::Iam(action, format, parameters)) => match call.act_as_root().await {
                 Ok(()) => Box::pin(call.run(iam::Operation::new(action, format, parameters))).await,

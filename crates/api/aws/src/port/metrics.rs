@@ -11,19 +11,20 @@ use tokio::time::Instant;
 
 use super::route::Route;
 use crate::protocol::ResponseClass;
-use crate::sns;
 use crate::sqs::Action;
+use crate::{scheduler, sns};
 
 /// The index of the first SNS action in `RequestMetrics::actions`.
 const FIRST_SNS_SLOT: usize = Action::ALL.len() + 1;
+const FIRST_SCHEDULER_SLOT: usize = FIRST_SNS_SLOT + sns::Action::ALL.len();
 
 /// The request metrics of one server.
 #[derive(Debug)]
 pub(crate) struct RequestMetrics {
     /// The metrics for each action. The array starts with the SQS actions, in the order of
     /// [`Action::ALL`]. Next is one entry for requests with an unknown action, followed by the SNS
-    /// actions.
-    actions: [ActionMetrics; FIRST_SNS_SLOT + sns::Action::ALL.len()],
+    /// and EventBridge Scheduler actions.
+    actions: [ActionMetrics; FIRST_SCHEDULER_SLOT + scheduler::Action::ALL.len()],
 }
 
 #[derive(Debug, Default)]
@@ -36,8 +37,8 @@ struct ActionMetrics {
 /// A snapshot of the request metrics for one action.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ActionCounts {
-    /// The action name, or `unknown` for requests with no known action. SNS actions have the prefix
-    /// `sns:`.
+    /// The action name, or `unknown` for requests with no known action. The actions of services other
+    /// than SQS have the prefix `sns:` or `scheduler:`.
     pub action: &'static str,
     /// The number of responses in each class. Classes with no responses are omitted.
     pub responses: Vec<(ResponseClass, u64)>,
@@ -68,6 +69,7 @@ impl RequestMetrics {
         let actions = names
             .chain(["unknown"])
             .chain(sns::Action::ALL.map(sns::Action::qualified))
+            .chain(scheduler::Action::ALL.map(scheduler::Action::permission))
             .zip(&self.actions);
         let counts = actions.map(|(action, metrics)| ActionCounts {
             action,
@@ -105,6 +107,7 @@ impl PendingRequest {
         match route {
             Route::Sqs(action, _) => self.slot = *action as usize,
             Route::Sns(action, _) => self.slot = FIRST_SNS_SLOT + *action as usize,
+            Route::Scheduler(route) => self.slot = FIRST_SCHEDULER_SLOT + route.action as usize,
             Route::Lambda(_) | Route::Iam(..) | Route::Sts(..) | Route::SigningCertificate => {}
         }
     }

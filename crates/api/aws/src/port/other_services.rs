@@ -11,13 +11,14 @@ use serde_json::json;
 
 use super::route::Route;
 use crate::protocol::{Fault, Protocol, Response, ResponseClass, protocol_of};
-use crate::{iam, lambda, sns, sqs, sts};
+use crate::{iam, lambda, scheduler, sns, sqs, sts};
 
 pub(super) const CBOR: &str = "application/cbor";
-const PROVIDED: [&str; 5] = [
+pub(super) const PROVIDED: [&str; 6] = [
     sqs::SERVICE,
     sns::SERVICE,
     lambda::SERVICE,
+    scheduler::SERVICE,
     iam::SERVICE,
     sts::SERVICE,
 ];

@@ -3,11 +3,12 @@
 use bytes::Bytes;
 use http::request::Parts;
 
+use super::other_services::PROVIDED;
 use crate::iam::IamError;
 use crate::protocol::query::{Parameters, ResponseFormat};
-use crate::protocol::{Protocol, Response};
+use crate::protocol::{Protocol, Response, protocol_of};
 use crate::sqs::ApiError;
-use crate::{iam, lambda, sns, sqs, sts};
+use crate::{iam, lambda, scheduler, sns, sqs, sts};
 
 #[derive(Debug)]
 pub(super) enum Route {
@@ -18,6 +19,7 @@ pub(super) enum Route {
     Iam(iam::Action, ResponseFormat, Parameters),
     Sts(sts::Action, ResponseFormat, Parameters),
     Lambda(lambda::Route),
+    Scheduler(scheduler::Route),
     SigningCertificate,
 }
 
@@ -32,6 +34,9 @@ impl Route {
     ) -> Result<Route, Box<Response>> {
         if lambda::matches(head) {
             return lambda::Route::resolve(head).map(Route::Lambda);
+        }
+        if is_for_scheduler(head) {
+            return scheduler::Route::resolve(head).map(Route::Scheduler);
         }
         let sqs_error = |error: ApiError| Box::new(error.response(protocol, request_id));
         let format = match protocol {
@@ -83,6 +88,61 @@ impl Route {
         match sns::GetCertificate::matches(head) {
             true => Ok(Route::SigningCertificate),
             false => Err(Box::new(Response::unknown_operation())),
+        }
+    }
+}
+
+/// Returns `true` if a request is for EventBridge Scheduler. The path is not enough to tell, because
+/// an SQS client may send its request to the URL of a queue named `schedules`, and many other AWS
+/// services have the path `/tags/`.
+pub(super) fn is_for_scheduler(head: &Parts) -> bool {
+    if !scheduler::has_path(head) {
+        return false;
+    }
+    let claim = squorum_sigv4::read_claim(head).ok().flatten();
+    match claim.as_ref().map(|it| &*it.service) {
+        Some(scheduler::SERVICE) => true,
+        Some(service) if !PROVIDED.contains(&service) => false,
+        _ => protocol_of(head) == Protocol::None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use squorum_sigv4::{Credentials, sign};
+
+    use super::*;
+
+    #[test]
+    fn scheduler_paths_do_not_capture_other_requests() {
+        const FORM: &str = "application/x-www-form-urlencoded";
+        const JSON: &str = "application/json";
+        let credentials = Credentials {
+            access_key_id: "test".to_owned(),
+            secret: "test".to_owned(),
+            token: None,
+        };
+        for (uri, content_type, service, expected) in [
+            ("/schedules/daily", JSON, "", true),
+            ("/schedules/daily", FORM, "scheduler", true),
+            ("/schedule-groups/a", JSON, "sqs", true),
+            ("/tags/arn", JSON, "scheduler", true),
+            ("/tags/arn", JSON, "eks", false),
+            ("/schedules", FORM, "sqs", false),
+            ("/schedules", "application/x-amz-json-1.0", "", false),
+            ("/schedules?Action=ReceiveMessage", JSON, "", false),
+            ("/000000000000/schedules", JSON, "", false),
+            ("/schedules2", JSON, "", false),
+        ] {
+            let request = http::Request::post(uri).header("Host", "localhost");
+            let request = request.header("Content-Type", content_type);
+            let (mut head, ()) = request.body(()).unwrap().into_parts();
+            if !service.is_empty() {
+                sign(&mut head, b"", &credentials, "us-east-1", service, 0);
+            }
+            assert_eq!(is_for_scheduler(&head), expected, "{uri} {service}");
         }
     }
 }

@@ -16,6 +16,7 @@ use squorum_http::{
 };
 use squorum_pipeline::Backend;
 use squorum_pipeline::Pipeline;
+use squorum_schedules::Targets;
 use squorum_topics::{SubscriptionArn, TopicArn};
 use squorum_types::Entropy;
 use squorum_types::limits::{BATCH_BYTES_MAX, MESSAGE_BYTES_MAX};
@@ -27,6 +28,7 @@ use super::health::HealthCheck;
 use super::metrics::{ActionCounts, PendingRequest, RequestMetrics};
 use super::other_services;
 use crate::protocol::{self, BODY_BYTES_MAX, protocol_of};
+use crate::scheduler::RoleTargets;
 use crate::sns::{MatchError, Sns, TopicCounters};
 use crate::sqs::{Action, ApiError, action_of, attempt};
 
@@ -167,6 +169,14 @@ impl Server {
             requests: Arc::clone(&self.handler.requests),
             sns: Arc::clone(&self.handler.front_end.sns),
         }
+    }
+
+    /// Returns the object that authorizes the runs of schedules and builds their messages. It shares
+    /// this server's cache of topics, its signing threads and its metrics.
+    pub fn schedule_targets(&self) -> Arc<dyn Targets> {
+        let front_end = &self.handler.front_end;
+        let (backend, pipeline) = (front_end.service.clone(), front_end.pipeline.clone());
+        Arc::new(RoleTargets::new(backend, pipeline, front_end.sns.clone()))
     }
 
     /// Returns a handler that serves the same APIs on the admin port, and shares this server's

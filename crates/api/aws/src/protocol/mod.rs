@@ -4,12 +4,15 @@
 //! reaches its handler, and the response is translated back. The translation uses
 //! [tables](query::Layout) generated from the service model. As a result, both protocols share a
 //! single implementation of the validation rules.
+//!
+//! Lambda and EventBridge Scheduler use [REST with JSON](rest) instead.
 
 mod decode_error;
 mod fault;
 mod json;
 pub(crate) mod query;
 mod response;
+pub(crate) mod rest;
 
 use http::request::Parts;
 use http::{HeaderName, HeaderValue, Method, header};

@@ -7,6 +7,7 @@ use squorum_topics::TopicArn;
 use squorum_types::service::Authorized;
 use squorum_types::{Caller, MessageId};
 
+use super::delivery::Publisher;
 use super::error::{SnsError, internal};
 use super::target::Target;
 use super::topic::Topic;
@@ -25,6 +26,15 @@ pub(super) struct Context<'a> {
 }
 
 impl Context<'_> {
+    pub(super) fn publisher(&self) -> Publisher<'_> {
+        Publisher {
+            background: self.call.background(),
+            sns: self.sns,
+            base_url: self.base_url,
+            claimant: self.caller.claimant(),
+        }
+    }
+
     pub(super) fn new_id(&self) -> MessageId {
         let mut random = [0; 16];
         self.service.entropy().fill(&mut random);

@@ -4,19 +4,19 @@
 use std::sync::Arc;
 
 use squorum_pipeline::AccessError;
-use squorum_pipeline::{AccessRequest, Call, Pipeline, Requirement, Resource};
+use squorum_pipeline::{AccessRequest, Background, Call, Pipeline, Requirement, Resource};
 use squorum_policy::{Identity, Principal};
 use squorum_proto::topic::{Notification, Protocol, SubscriptionIds};
 use squorum_topics::{
-    Recipient, SERVICE_PRINCIPAL, SubscriptionArn, SubscriptionId, TopicArn, notification,
+    Publish, Recipient, SERVICE_PRINCIPAL, SubscriptionArn, SubscriptionId, TopicArn, notification,
 };
 use squorum_types::cause::{Cause, CauseKind};
 use squorum_types::service::Authorized;
 use squorum_types::service::{KeyDenial, QueueInfo, ServiceError};
-use squorum_types::{Feature, QueueArn};
+use squorum_types::{Claimant, Feature, MessageId, QueueArn};
 use thiserror::Error;
 
-use super::Context;
+use super::Sns;
 use super::catalog::{ParsedTopic, Subscriber};
 use super::error::SnsError;
 use super::metrics::TopicCounts;
@@ -48,7 +48,7 @@ pub(super) enum DeliveryFailure {
 
 /// Summarizes what happened to a published message across all of the topic's subscriptions.
 #[derive(Debug, Default)]
-pub(super) struct DeliveryOutcome {
+pub(crate) struct DeliveryOutcome {
     counts: TopicCounts,
     dropped: Vec<DroppedCopy>,
 }
@@ -63,19 +63,86 @@ struct DroppedCopy {
 }
 
 impl DeliveryOutcome {
-    pub(super) fn new(message: &ValidatedMessage) -> DeliveryOutcome {
+    fn new(message: &ValidatedMessage) -> DeliveryOutcome {
         let mut outcome = DeliveryOutcome::default();
         outcome.counts.published = 1;
         outcome.counts.published_bytes = message.size_bytes as u64;
         outcome
     }
+
+    /// Updates the metrics for a published message, and reports the copies that were dropped.
+    pub(crate) fn record(&self, sns: &Sns, service: &dyn Backend, topic: &TopicArn) {
+        sns.metrics.add(topic, &self.counts);
+        for copy in &self.dropped {
+            let subscription = SubscriptionArn {
+                topic: topic.clone(),
+                id: copy.subscription,
+            };
+            let (queue, failure) = (&copy.queue, copy.failure);
+            let reason = match copy.has_dead_letter_queue {
+                true => format!("{failure}, and the dead-letter queue cannot accept it either"),
+                false => format!("{failure}, and the subscription has no dead-letter queue"),
+            };
+            if let Some(dropped) = service.record_drop(&subscription, &reason) {
+                tracing::warn!(%topic, %queue, %reason, dropped, "dropped a message that could not be delivered to a subscribed queue");
+            }
+        }
+    }
 }
 
-impl Context<'_> {
+/// Builds the messages of a topic, for a request or for a schedule.
+pub(crate) struct Publisher<'a> {
+    pub(crate) background: Background<'a>,
+    pub(crate) sns: &'a Sns,
+    /// The scheme and host for the links in notifications.
+    pub(crate) base_url: &'a str,
+    /// The caller whose share of the threads is used for filtering and signing.
+    pub(crate) claimant: Claimant,
+}
+
+impl Publisher<'_> {
+    /// Adds the recipients to messages. Returns the request to commit, and the ID and the outcome of
+    /// each message.
+    pub(super) async fn address(
+        &self,
+        parsed_topic: &Authorized<Arc<ParsedTopic>>,
+        messages: Vec<ValidatedMessage>,
+    ) -> Result<(Authorized<Publish>, Vec<(MessageId, DeliveryOutcome)>), SnsError> {
+        let (mut publications, mut outcomes) = (Vec::new(), Vec::new());
+        let (mut pacer, mut variants) = (Pacer::start(), Vec::new());
+        for mut message in messages {
+            pacer.pace().await;
+            let mut outcome = DeliveryOutcome::new(&message);
+            for mut variant in message.split_by_protocol() {
+                if parsed_topic
+                    .subscribers
+                    .iter()
+                    .any(|it| variant.protocols.includes(it))
+                {
+                    Box::pin(self.add_recipients(parsed_topic, &mut variant, &mut outcome)).await?;
+                    variants.push(variant.publication);
+                }
+            }
+            self.add_recipients(parsed_topic, &mut message, &mut outcome)
+                .await?;
+            outcomes.push((message.publication.id, outcome));
+            publications.push(message.publication);
+        }
+        // The texts for other protocols are part of the same atomic publish, but have no own results.
+        publications.append(&mut variants);
+        let publish = parsed_topic.clone().map(|it| Publish {
+            topic_id: it.topic.id(),
+            shard: it.topic.shard(),
+            deduplication_key: it.topic.record.value.deduplication_key,
+            publications,
+        });
+        Ok((publish, outcomes))
+    }
+
     /// Determines which queues should receive a message, and adds them to the message's list of
     /// recipients. This also signs the message, unless all matching subscriptions use raw delivery
     /// and therefore need no signature.
-    pub(super) async fn add_recipients(
+    async fn add_recipients(
         &self,
         parsed_topic: &Arc<ParsedTopic>,
         message: &mut ValidatedMessage,
@@ -85,7 +152,7 @@ impl Context<'_> {
         let notification = &message.publication.notification;
         let filtering = &self.sns.filtering;
         let mut matching = filtering
-            .select(self.caller.claimant(), parsed_topic, notification)
+            .select(self.claimant, parsed_topic, notification)
             .await?;
         matching.retain(|it| message.protocols.includes(it));
         let candidates = parsed_topic.subscribers.iter();
@@ -134,7 +201,7 @@ impl Context<'_> {
         outcome.counts.delivered += u64::from(queue.is_ok());
         let cause = queue.as_ref().err().map(|failure| Cause {
             kind: CauseKind::Rejected,
-            at: self.service.now(),
+            at: self.background.backend.now(),
             text: failure.to_string(),
         });
         if let (Err(_), Some(dead_letters)) = (&queue, &subscriber.dead_letter_queue) {
@@ -171,7 +238,7 @@ impl Context<'_> {
     /// Returns the recipient for a subscriber whose endpoint is a URL or a function. Its delivery
     /// queue accepts any message from the topic, but does not exist until `Subscribe` has completed.
     async fn delivery_queue(&self, subscriber: &Subscriber) -> Result<Option<Recipient>, SnsError> {
-        match self.service.recipient(&subscriber.queue).await {
+        match self.background.backend.recipient(&subscriber.queue).await {
             Err(ServiceError::QueueDoesNotExist) => Ok(None),
             found => Ok(Some(Recipient {
                 queue: Authorized::new(found?),
@@ -192,14 +259,14 @@ impl Context<'_> {
             message.publication.id,
             &mut message.publication.notification,
         );
-        stored.published_at_ms = self.service.now().0;
+        stored.published_at_ms = self.background.backend.now().0;
         stored.base_url = self.base_url.to_owned();
         if !topic.arn.is_fifo() {
             let (unsigned, version) = (stored.clone(), topic.signature_version());
             let signed =
                 self.sns
                     .signing
-                    .sign(self.service, self.caller.claimant(), move |signer| {
+                    .sign(self.background.backend, self.claimant, move |signer| {
                         notification::sign(&unsigned, id, signer, version)
                     });
             stored.signature = Some(signed.await?);
@@ -210,11 +277,13 @@ impl Context<'_> {
     /// Lets the subscribers that may unsubscribe without a signature have a token in their links.
     fn add_unsubscribe_key(&self, topic: &Topic, all: &[&Subscriber], stored: &mut Notification) {
         let with_token = all.iter().filter(|it| !it.is_authenticated);
-        if !self.call.requester().has_policies() || with_token.clone().next().is_none() {
+        if !self.background.has_policies() || with_token.clone().next().is_none() {
             return;
         }
         stored.unsubscribe_key = topic.record.value.id.clone();
-        if Feature::SelectiveUnsubscribeTokens.is_enabled_at(self.service.feature_level()) {
+        if Feature::SelectiveUnsubscribeTokens
+            .is_enabled_at(self.background.backend.feature_level())
+        {
             // The runner decides for the other protocols, which keeps this list short.
             let queues = with_token.filter(|it| it.protocol == Protocol::Sqs);
             let ids = queues.map(|it| it.id.0.to_vec().into()).collect();
@@ -233,13 +302,14 @@ impl Context<'_> {
         queue: &QueueArn,
         is_valid: bool,
     ) -> Result<Result<Authorized<Arc<QueueInfo>>, DeliveryFailure>, SnsError> {
-        let queue = match self.service.recipient(queue).await {
+        let queue = match self.background.backend.recipient(queue).await {
             Err(ServiceError::QueueDoesNotExist) => return Ok(Err(DeliveryFailure::NoQueue)),
             found => found?,
         };
-        if self.call.requester().has_policies() {
-            let access = delivery_access(topic, self.call.queue(&queue)?);
-            match self.call.authorize_service(&sender(topic), SEND, &access) {
+        if self.background.has_policies() {
+            let access = delivery_access(topic, self.background.queue(&queue)?);
+            let source = topic.to_string();
+            match (self.background).authorize(&sender(topic), &source, SEND, &access) {
                 Err(AccessError::Denied(_)) => return Ok(Err(DeliveryFailure::Forbidden)),
                 authorized => authorized?,
             }
@@ -254,30 +324,11 @@ impl Context<'_> {
     /// Checks that the queue's KMS key is usable. A transient KMS error fails the whole request, so
     /// that the client retries it.
     async fn check_key(&self, queue: &QueueInfo) -> Result<Result<(), DeliveryFailure>, SnsError> {
-        match self.service.check_key(queue).await {
+        match self.background.backend.check_key(queue).await {
             Err(ServiceError::KeyDenied { rejection, .. }) if rejection != KeyDenial::Throttled => {
                 Ok(Err(DeliveryFailure::KeyDenied(rejection)))
             }
             checked => Ok(Ok(checked?)),
-        }
-    }
-
-    /// Updates the metrics for a published message, and reports the copies that were dropped.
-    pub(super) fn record_outcome(&self, topic: &TopicArn, outcome: &DeliveryOutcome) {
-        self.sns.metrics.add(topic, &outcome.counts);
-        for copy in &outcome.dropped {
-            let subscription = SubscriptionArn {
-                topic: topic.clone(),
-                id: copy.subscription,
-            };
-            let (queue, failure) = (&copy.queue, copy.failure);
-            let reason = match copy.has_dead_letter_queue {
-                true => format!("{failure}, and the dead-letter queue cannot accept it either"),
-                false => format!("{failure}, and the subscription has no dead-letter queue"),
-            };
-            if let Some(dropped) = self.service.record_drop(&subscription, &reason) {
-                tracing::warn!(%topic, %queue, %reason, dropped, "dropped a message that could not be delivered to a subscribed queue");
-            }
         }
     }
 }

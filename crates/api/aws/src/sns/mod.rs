@@ -5,6 +5,7 @@
 //! operation    decodes a request and loads its `target`
 //!    │
 //! actions      handlers, one file per group of related actions
+//! scheduled    builds the message for the run of a schedule
 //!    │
 //! delivery     selects the queues that receive a message
 //! filtering    applies filter policies
@@ -30,6 +31,7 @@ mod generated;
 mod matching;
 mod metrics;
 mod operation;
+mod scheduled;
 mod signing;
 mod target;
 mod topic;
@@ -40,13 +42,16 @@ use self::catalog::Catalog;
 pub(crate) use self::certificate::GetCertificate;
 use self::context::Context;
 pub(crate) use self::declarations::is_link;
+pub(crate) use self::delivery::Publisher;
 pub use self::delivery::{authorize_redelivery, may_deliver};
+pub(crate) use self::error::SnsError;
 use self::filtering::Filtering;
 pub(crate) use self::generated::Action;
 pub use self::matching::MatchError;
 use self::metrics::TopicMetrics;
 pub use self::metrics::{TopicCounters, TopicCounts};
 pub(crate) use self::operation::{Operation, unknown_action};
+pub(crate) use self::scheduled::ScheduledPublish;
 use self::signing::Signing;
 
 /// The service name in the credential scope of a SigV4 signature.

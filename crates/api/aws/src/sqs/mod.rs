@@ -33,11 +33,13 @@ mod validation;
 pub(crate) use self::actions::placeholder_task_handle;
 pub(crate) use self::auto_create::MissingQueue;
 pub(crate) use self::error::ApiError;
-pub(crate) use self::generated::Action;
+pub(crate) use self::generated::{Action, SendMessageRequest};
 pub(crate) use self::message_attributes::{Attribute, Value};
 pub(crate) use self::operation::Operation;
 pub(crate) use self::request::{action_of, from_query};
-pub(crate) use self::validation::{has_only_valid_characters, is_identifier, parse_policy};
+pub(crate) use self::validation::{
+    OutgoingMessage, QueueAddress, has_only_valid_characters, is_identifier, parse_policy,
+};
 use crate::protocol::query::Namespace;
 
 /// The service name in the credential scope of a SigV4 signature.

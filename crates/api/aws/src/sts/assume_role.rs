@@ -2,11 +2,10 @@ use std::sync::Arc;
 
 use serde::Deserialize;
 use serde_json::{Value, json};
-use squorum_identities::role_arn;
 use squorum_pipeline::AccessRequest;
 use squorum_policy::{Identity, Policy, PolicyKind};
 use squorum_proto::identity::{Role, SessionToken};
-use squorum_records::{ChangeError, RecordKey};
+use squorum_records::ChangeError;
 use squorum_types::{AccountId, Caller, Feature};
 
 use super::session;
@@ -60,7 +59,7 @@ impl AssumedRole {
         request: AssumeRole,
     ) -> Result<AssumedRole, IamError> {
         // AWS validates the parameters before it authorizes the caller.
-        let account = request.parse_role_arn()?.0.to_owned();
+        let account = request.role_account()?.to_owned();
         let tags = request.tags.resolve(&context.credential.principal)?;
         if context.credential.principal.identity == Identity::Root {
             let text = "Roles may not be assumed by root accounts.";
@@ -147,13 +146,11 @@ fn size_of_policies(inline: &[String], managed_arns: &[String]) -> usize {
 }
 
 impl AssumeRole {
-    /// Returns the account and the resource part of the role's ARN.
-    fn parse_role_arn(&self) -> Result<(&str, &str), IamError> {
+    /// Returns the account in the role's ARN.
+    fn role_account(&self) -> Result<&str, IamError> {
         let parts: Vec<&str> = self.role_arn.splitn(6, ':').collect();
         match parts[..] {
-            ["arn", _, "iam", "", account, path] if path.starts_with("role/") => {
-                Ok((account, path))
-            }
+            ["arn", _, "iam", "", account, path] if path.starts_with("role/") => Ok(account),
             _ => Err(IamError::validation(format!(
                 "{} is invalid",
                 self.role_arn
@@ -166,23 +163,12 @@ impl AssumeRole {
         &self,
         context: &Context<'_>,
     ) -> Result<Option<(AccountId, Role, Arc<Policy>)>, IamError> {
-        let (account, path) = self.parse_role_arn()?;
+        let account = self.role_account()?;
         let Some(account) = AccountId::parse(account) else {
             return Ok(None);
         };
-        let name = path.rsplit('/').next().unwrap_or_default();
-        let role = context.get::<Role>(&RecordKey::role(&account, name))?;
-        let has_arn =
-            |role: &Role| role.entity.as_ref().map(role_arn).as_ref() == Some(&self.role_arn);
-        let Some(role) = role.filter(has_arn) else {
-            return Ok(None);
-        };
-        let trust_policy = trust::current(context.identities, &role)?;
-        let trust_policy = Policy::parse(&trust_policy, PolicyKind::Trust).map_err(|error| {
-            tracing::error!(%error, role = self.role_arn, "could not parse a stored trust policy");
-            IamError::Internal
-        })?;
-        Ok(Some((account, role, Arc::new(trust_policy))))
+        let role = trust::find_role(context.identities, &account, &self.role_arn)?;
+        Ok(role.map(|(role, trust_policy)| (account, role, trust_policy)))
     }
 
     fn seconds(&self, context: &Context<'_>, role: &Role) -> Result<u32, IamError> {

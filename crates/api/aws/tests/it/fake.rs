@@ -9,6 +9,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 use squorum_functions::{EndpointError, PushService, PushSettings};
 use squorum_records::testing::{HasRecords, InMemory};
+use squorum_schedules::{
+    Entry, ReplaceError, Replacement, ScheduleMetrics, ScheduleStore, StoredSchedule,
+};
 use squorum_topics::{Publish, Topics, notification};
 use squorum_types::service::{
     Authorized, ChangeVisibilityEntry, CreateQueue, CreationPermit, Delivery, Effect, ListQueues,
@@ -18,7 +21,7 @@ use squorum_types::service::{
 };
 use squorum_types::{
     AccountId, AttributeChanges, Caller, Entropy, MessageId, Permission, PermissionError, QueueArn,
-    QueueId, QueueName, QueueTags, Timestamp,
+    QueueId, QueueName, QueueTags, ShardId, Timestamp,
 };
 use tokio::sync::Notify;
 
@@ -29,6 +32,7 @@ pub(crate) const PANIC_QUEUE: &str = "panic";
 pub(crate) struct Fake {
     state: Mutex<State>,
     sent: Notify,
+    schedule_metrics: ScheduleMetrics,
     pub(crate) counts: Arc<Counts>,
     /// The identity records. Authentication is disabled unless a test enables it.
     pub(crate) identities: InMemory,
@@ -407,6 +411,57 @@ impl PushService for Fake {
         _: u16,
     ) -> Result<Vec<std::net::SocketAddr>, EndpointError> {
         Err(EndpointError::Unresolvable(host.to_owned()))
+    }
+}
+
+/// A store that accepts every change, but keeps no schedules.
+#[async_trait]
+impl ScheduleStore for Fake {
+    async fn find_entry(&self, _: &QueueInfo, _: &str) -> Result<Option<Entry>, ServiceError> {
+        Ok(None)
+    }
+
+    async fn list_entries(
+        &self,
+        _: &QueueInfo,
+        _: &str,
+        _: &str,
+        _: usize,
+    ) -> Result<Vec<Entry>, ServiceError> {
+        Ok(Vec::new())
+    }
+
+    async fn read_schedule(
+        &self,
+        _: &QueueInfo,
+        _: &str,
+    ) -> Result<Option<StoredSchedule>, ServiceError> {
+        Ok(None)
+    }
+
+    async fn receive_schedules(
+        &self,
+        _: &Arc<QueueInfo>,
+        _: u32,
+    ) -> Result<Vec<StoredSchedule>, ServiceError> {
+        Ok(Vec::new())
+    }
+
+    async fn replace_schedule(
+        &self,
+        _: &Caller,
+        _: &Arc<QueueInfo>,
+        _: Replacement<'_>,
+    ) -> Result<(), ReplaceError> {
+        Ok(())
+    }
+
+    fn shard_of_group(&self, _: &QueueInfo) -> Option<ShardId> {
+        None
+    }
+
+    fn schedule_metrics(&self) -> &ScheduleMetrics {
+        &self.schedule_metrics
     }
 }
 

@@ -7,7 +7,8 @@
 //! parameters   decodes names and values, and splits the names at their dots
 //!     │
 //! reader       converts parameters to the equivalent AWS JSON 1.0 request
-//! model        converts and validates parameters for services that only use this protocol
+//! model        converts and validates parameters for services that only use this protocol, and
+//!              validates the JSON of a REST request against the same kind of table
 //!     ┊        (the action's handler runs here)
 //! xml, json    convert the AWS JSON response to a Query protocol response
 //! ```

@@ -23,6 +23,8 @@ pub(crate) enum Shape {
     Choice(&'static [&'static str]),
     Integer(RangeInclusive<i64>),
     Boolean,
+    /// Seconds since the Unix epoch, which may have a fraction. Only JSON requests have this shape.
+    Timestamp,
     /// A list, encoded as `name.member.1`, `name.member.2` and so on.
     List {
         element: &'static Shape,
@@ -95,6 +97,13 @@ pub(crate) fn read_without_quoting(
     parameters: &Parameters,
 ) -> Result<Value, String> {
     check(fields, parameters, Violations::without_values())
+}
+
+/// Like [`read`], but for a request that is already a JSON object.
+pub(crate) fn read_json(fields: &'static [Field], request: Value) -> Result<Value, String> {
+    let mut violations = Violations::default();
+    let value = json_value(&Shape::Structure(fields), request, "", &mut violations);
+    violations.into_text().map_or(Ok(value), Err)
 }
 
 /// Returns the elements of the list called `name` in a decoded request.
@@ -185,6 +194,7 @@ fn read_value(
             violations.check_choice(text, location, &["true", "false"]);
             Some((text == "true").into())
         }
+        Shape::Timestamp => None,
         Shape::List { element, count_max } => {
             let elements = given.part("member").unwrap_or(given).elements();
             violations.check_length("", location, elements.len(), &(0..=*count_max));
@@ -203,7 +213,7 @@ fn read_value(
             let entries = given.part("entry").unwrap_or(given).elements();
             let entries = entries.into_iter().filter_map(|entry| {
                 let key = entry.text(key_name).unwrap_or_default();
-                let given = entry.part(value_name).unwrap_or_else(Node::empty);
+                let given = entry.part(value_name).unwrap_or_else(|| Node::leaf(""));
                 let location = format!("{location}.{}.member", truncate(key));
                 Some((key, read_value(value, given, &location, violations)?))
             });
@@ -214,6 +224,56 @@ fn read_value(
             Some(structure(fields, given, &location, violations))
         }
     }
+}
+
+/// Returns a value without the members that are not in the model, and records any violations.
+fn json_value(shape: &Shape, given: Value, location: &str, violations: &mut Violations) -> Value {
+    /// The end of the year 9999.
+    const SECONDS_MAX: f64 = 253_402_300_799.0;
+    let is_time = |seconds| (0.0..=SECONDS_MAX).contains(&seconds);
+    let expected = match (shape, given) {
+        (Shape::Structure(fields), Value::Object(mut given)) => {
+            let mut values = Map::new();
+            for field in *fields {
+                let separator = if location.is_empty() { "" } else { "." };
+                let location = [location, separator, &uncapitalized(field.name)].concat();
+                match given.remove(field.name).filter(|it| !it.is_null()) {
+                    Some(given) => {
+                        let value = json_value(field.shape, given, &location, violations);
+                        values.insert(field.name.to_owned(), value);
+                    }
+                    None if field.is_required => violations.missing(&location),
+                    None => {}
+                }
+            }
+            return values.into();
+        }
+        (Shape::List { element, count_max }, Value::Array(given)) => {
+            violations.check_length("", location, given.len(), &(0..=*count_max));
+            let elements = given.into_iter().zip(1..).map(|(given, number)| {
+                let location = format!("{location}.{number}.member");
+                json_value(element, given, &location, violations)
+            });
+            return elements.collect();
+        }
+        (Shape::Timestamp, given) if given.as_f64().is_some_and(is_time) => return given,
+        (Shape::Integer(range), Value::Number(number)) => {
+            return (violations.check_integer(&number.to_string(), location, range)).into();
+        }
+        // An integer is a string if it comes from the query string.
+        (Shape::Text { .. } | Shape::Choice(_) | Shape::Integer(_), Value::String(text)) => {
+            return read_value(shape, Node::leaf(&text), location, violations).unwrap_or_default();
+        }
+        (Shape::Boolean, given @ Value::Bool(_)) => return given,
+        (Shape::Boolean, _) => "a boolean",
+        (Shape::Text { .. } | Shape::Choice(_), _) => "a string",
+        (Shape::Integer(_), _) => "an integer",
+        (Shape::Timestamp, _) => "a number of seconds between the years 1970 and 9999",
+        (Shape::List { .. }, _) => "a list",
+        (Shape::Structure(_) | Shape::Map { .. }, _) => "a structure",
+    };
+    violations.wrong_type(location, expected);
+    Value::Null
 }
 
 /// Lowercases the first letter of a member name, as AWS does in validation errors.

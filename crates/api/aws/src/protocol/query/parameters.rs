@@ -90,10 +90,10 @@ impl Parameters {
 }
 
 impl<'a> Node<'a> {
-    /// Returns a node with an empty value and no children.
-    pub(super) fn empty() -> Node<'a> {
+    /// Returns a node with a value and no children.
+    pub(super) fn leaf(value: &'a str) -> Node<'a> {
         Node {
-            value: Some(""),
+            value: Some(value),
             ..Node::default()
         }
     }

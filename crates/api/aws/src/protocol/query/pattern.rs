@@ -1,8 +1,11 @@
+use squorum_types::AccountId;
+
 /// The regular expressions that the service models use to constrain strings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Pattern {
     Any,
     Arn,
+    ClientToken,
     Description,
     Digits,
     Document,
@@ -12,6 +15,8 @@ pub(crate) enum Pattern {
     Path,
     PathPrefix,
     PolicyPath,
+    RoleArn,
+    ScheduleName,
     SerialNumber,
     SessionName,
     TagText,
@@ -25,6 +30,7 @@ impl Pattern {
         match self {
             Pattern::Any => true,
             Pattern::Arn => only(|c| !c.is_control() || matches!(c, '\t' | '\n' | '\r' | '\u{85}')),
+            Pattern::ClientToken => only(|c| is_word(c) || c == '-'),
             Pattern::Description => {
                 only(|c| matches!(c, '\t' | '\n' | '\r' | ' '..='~' | '\u{a1}'..='\u{ff}'))
             }
@@ -43,6 +49,8 @@ impl Pattern {
                 let ends = text.starts_with('/') && text.ends_with('/');
                 ends && text.chars().all(is_part) && !text.contains("//")
             }
+            Pattern::RoleArn => is_role_arn(text),
+            Pattern::ScheduleName => only(|c| is_word(c) || "-.".contains(c)),
             Pattern::SerialNumber => only(|c| is_word(c) || "+=/:,.@-".contains(c)),
             Pattern::TagText => {
                 only(|c| c.is_alphanumeric() || c.is_whitespace() || "_.:/=+-@".contains(c))
@@ -63,6 +71,7 @@ impl Pattern {
             Pattern::Arn => {
                 r"[\u0009\u000A\u000D\u0020-\u007E\u0085\u00A0-\uD7FF\uE000-\uFFFD\u10000-\u10FFFF]+"
             }
+            Pattern::ClientToken => "[a-zA-Z0-9-_]+",
             Pattern::Description => r"[\u0009\u000A\u000D\u0020-\u007E\u00A1-\u00FF]*",
             Pattern::Digits => r"[\d]*",
             Pattern::Document => r"[\u0009\u000A\u000D\u0020-\u00FF]+",
@@ -72,6 +81,8 @@ impl Pattern {
             Pattern::Path => r"(\u002F)|(\u002F[\u0021-\u007E]+\u002F)",
             Pattern::PathPrefix => r"\u002F[\u0021-\u007F]*",
             Pattern::PolicyPath => r"((/[A-Za-z0-9\.,\+@=_-]+)*)/",
+            Pattern::RoleArn => r"arn:aws[a-z-]*:iam::\d{12}:role\/[\w+=,.@\/-]+",
+            Pattern::ScheduleName => "[0-9a-zA-Z-_.]+",
             Pattern::SerialNumber => r"[\w+=/:,.@-]*",
             Pattern::SessionName => r"[\w+=,.@-]*",
             Pattern::TagText => r"[\p{L}\p{Z}\p{N}_.:/=+\-@]+",
@@ -95,6 +106,21 @@ impl Pattern {
             _ => None,
         }
     }
+}
+
+fn is_role_arn(text: &str) -> bool {
+    let ["arn", partition, "iam", "", account, resource] = Vec::from_iter(text.splitn(6, ':'))[..]
+    else {
+        return false;
+    };
+    let path = resource.strip_prefix("role/").unwrap_or_default();
+    partition.starts_with("aws")
+        && partition
+            .chars()
+            .all(|c| c.is_ascii_lowercase() || c == '-')
+        && AccountId::parse(account).is_some()
+        && !path.is_empty()
+        && path.chars().all(|c| is_word(c) || "+=,.@/-".contains(c))
 }
 
 fn is_word(character: char) -> bool {

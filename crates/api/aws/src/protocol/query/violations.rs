@@ -30,6 +30,15 @@ impl Violations {
         self.constraint(None, location, "Member must not be null");
     }
 
+    /// Reports a JSON value of the wrong type. The value is not quoted, because it may be large.
+    pub(super) fn wrong_type(&mut self, location: &str, expected: &str) {
+        if self.constraints.len() < REPORTED_MAX {
+            self.constraints.push(format!(
+                "Value at '{location}' failed to satisfy constraint: Member must be {expected}"
+            ));
+        }
+    }
+
     pub(super) fn check_length(
         &mut self,
         value: &str,

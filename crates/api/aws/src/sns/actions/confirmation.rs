@@ -182,7 +182,7 @@ pub(super) async fn recipient(
     topic: &TopicArn,
     queue: &QueueArn,
 ) -> Result<Option<Authorized<Arc<QueueInfo>>>, SnsError> {
-    match context.recipient(topic, queue, true).await? {
+    match context.publisher().recipient(topic, queue, true).await? {
         Err(DeliveryFailure::KeyDenied(rejection)) => {
             let queue = queue.name.to_string();
             Err(SnsError::KeyDenied { rejection, queue })

@@ -4,17 +4,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde::Deserialize;
-use squorum_topics::Publish;
 use squorum_types::limits::{BATCH_ENTRIES_MAX, BATCH_ENTRY_ID_BYTES_MAX};
 use squorum_types::service::Authorized;
 use squorum_types::service::SentMessage;
 
 use super::ActionResult;
-use crate::offload::Pacer;
 use crate::protocol::echo;
 use crate::sns::Context;
 use crate::sns::catalog::ParsedTopic;
-use crate::sns::delivery::DeliveryOutcome;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::validation::message::{MessageInput, ValidatedMessage};
 use crate::sns::xml::{ResultElements, list, text};
@@ -37,11 +34,8 @@ struct Entry {
 
 pub(super) async fn single(context: &Context<'_>, message: MessageInput) -> ActionResult {
     let parsed_topic = parsed_topic(context)?;
-    message.check_subject()?;
-    let message = check(context, &parsed_topic, message)?;
-    if message.size_bytes > parsed_topic.topic.message_bytes_max() {
-        return Err(invalid("Message too long"));
-    }
+    let trace_header = trace_header_of(context.call.request.head).unwrap_or_default();
+    let message = message.check_single(&parsed_topic.topic, context.new_id(), trace_header)?;
     let sent = publish(context, parsed_topic, vec![message]).await?;
     Ok(sent.iter().flat_map(render).collect())
 }
@@ -157,42 +151,14 @@ async fn publish(
     parsed_topic: Authorized<Arc<ParsedTopic>>,
     messages: Vec<ValidatedMessage>,
 ) -> Result<Vec<SentMessage>, SnsError> {
-    let (mut publications, mut outcomes) = (Vec::new(), Vec::new());
-    let (mut pacer, mut variants) = (Pacer::start(), Vec::new());
-    for mut message in messages {
-        pacer.pace().await;
-        let mut outcome = DeliveryOutcome::new(&message);
-        for mut variant in message.split_by_protocol() {
-            if parsed_topic
-                .subscribers
-                .iter()
-                .any(|it| variant.protocols.includes(it))
-            {
-                Box::pin(context.add_recipients(&parsed_topic, &mut variant, &mut outcome)).await?;
-                variants.push(variant.publication);
-            }
-        }
-        context
-            .add_recipients(&parsed_topic, &mut message, &mut outcome)
-            .await?;
-        outcomes.push((message.publication.id, outcome));
-        publications.push(message.publication);
-    }
-    // The texts for other protocols are part of the same atomic publish, but have no own results.
-    publications.append(&mut variants);
-    let publish = parsed_topic.clone().map(|it| Publish {
-        topic_id: it.topic.id(),
-        shard: it.topic.shard(),
-        deduplication_key: it.topic.record.value.deduplication_key,
-        publications,
-    });
+    let (publish, outcomes) = context.publisher().address(&parsed_topic, messages).await?;
     let mut sent = context.service.publish(context.caller, publish).await?;
     sent.truncate(outcomes.len());
     for ((id, outcome), sent) in outcomes.iter().zip(&sent) {
         // Do not count duplicate messages in the metrics. We can recognize a duplicate because the
         // backend returns the original message's ID instead of the ID that we assigned.
         if *id == sent.id {
-            context.record_outcome(&parsed_topic.topic.arn, outcome);
+            outcome.record(context.sns, context.service, &parsed_topic.topic.arn);
         }
     }
     Ok(sent)

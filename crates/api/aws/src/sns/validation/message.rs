@@ -20,7 +20,7 @@ use crate::sqs::{has_only_valid_characters, is_identifier};
 const SUBJECT_CHARACTERS_MAX: usize = 100;
 
 /// The message fields shared by a `Publish` request and a `PublishBatch` entry.
-#[derive(Debug, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub(in crate::sns) struct MessageInput {
     message: String,
@@ -70,6 +70,28 @@ impl ValidatedMessage {
 }
 
 impl MessageInput {
+    pub(in crate::sns) fn plain(message: String) -> MessageInput {
+        MessageInput {
+            message,
+            ..MessageInput::default()
+        }
+    }
+
+    /// Validates a message that is not part of a batch.
+    pub(in crate::sns) fn check_single(
+        self,
+        topic: &Topic,
+        id: MessageId,
+        trace_header: &str,
+    ) -> Result<ValidatedMessage, SnsError> {
+        self.check_subject()?;
+        let message = self.check(topic, id, trace_header)?;
+        match message.size_bytes > topic.message_bytes_max() {
+            true => Err(invalid("Message too long")),
+            false => Ok(message),
+        }
+    }
+
     /// Validates the subject. This check is separate because an invalid subject fails only its own
     /// entry, not the whole batch.
     pub(in crate::sns) fn check_subject(&self) -> Result<(), SnsError> {

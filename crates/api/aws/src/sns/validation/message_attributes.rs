@@ -18,7 +18,7 @@ use crate::sqs::{Attribute, Value, has_only_valid_characters};
 /// The largest exponent that a `Number` attribute can have. SNS only accepts numbers below 10^126.
 const NUMBER_MAGNITUDE_MAX: i64 = 125;
 
-#[derive(Debug, Deserialize)]
+#[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub(in crate::sns) struct AttributeInput {
     data_type: String,

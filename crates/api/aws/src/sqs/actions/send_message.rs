@@ -23,7 +23,11 @@ pub(super) async fn handle(
         let bytes_max = queue.attributes.maximum_message_bytes;
         return Err(ApiError::MessageTooLong { bytes_max });
     }
-    let (entry, digests) = message.prepare(queue, context.source, context.trace_header())?;
+    let (entry, digests) = message.prepare(
+        queue.attributes.is_fifo(),
+        context.source,
+        context.trace_header(),
+    )?;
     let sent = context
         .service
         .send(context.caller, queue, vec![entry])

@@ -104,7 +104,11 @@ fn prepare(
         let bytes_max = queue.attributes.maximum_message_bytes;
         return Err(ApiError::EntryTooLong { bytes_max });
     }
-    message.prepare(queue, context.source, context.trace_header())
+    message.prepare(
+        queue.attributes.is_fifo(),
+        context.source,
+        context.trace_header(),
+    )
 }
 
 fn successful<'a>(

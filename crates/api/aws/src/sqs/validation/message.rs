@@ -109,17 +109,17 @@ impl OutgoingMessage<'_> {
     /// errors differently.
     pub(crate) fn prepare(
         self,
-        queue: &QueueInfo,
+        is_fifo: bool,
         source: &Bytes,
         trace_header: Option<&str>,
     ) -> Result<(SendEntry, MessageDigests), ApiError> {
-        let delay_seconds = self.check_delay(queue)?;
-        self.check_ids(queue)?;
+        let delay_seconds = self.check_delay(is_fifo)?;
+        self.check_ids(is_fifo)?;
         if let Some(character) = first_invalid_character(&self.body) {
             return Err(ApiError::InvalidBody { character });
         }
         let attributes = check_attributes(&self.attributes)?;
-        let deliver_at = check_deliver_at(queue, &attributes, delay_seconds)?;
+        let deliver_at = check_deliver_at(is_fifo, &attributes, delay_seconds)?;
         let attributes_md5 = digest_attributes(attributes.iter().copied());
         let encoded = attributes_md5.map(|digest| encode_normalized(&attributes, digest));
         let system_attribute = check_system_attributes(&self.system_attributes)?;
@@ -134,7 +134,7 @@ impl OutgoingMessage<'_> {
             system_attributes: digest_attributes(system_attribute),
         };
         let size_bytes = self.size_bytes();
-        let deduplicates_by_content = queue.attributes.is_fifo() && self.deduplication_id.is_none();
+        let deduplicates_by_content = is_fifo && self.deduplication_id.is_none();
         let deduplication_id = match self.deduplication_id {
             Some(id) => id.into_string(),
             None if deduplicates_by_content => hex(&Sha256::digest(self.body.as_bytes())),
@@ -156,9 +156,9 @@ impl OutgoingMessage<'_> {
     }
 
     /// Validates `DelaySeconds`. FIFO queues accept only a delay of zero, which they ignore.
-    fn check_delay(&self, queue: &QueueInfo) -> Result<Option<u32>, ApiError> {
+    fn check_delay(&self, is_fifo: bool) -> Result<Option<u32>, ApiError> {
         let delay_seconds = check_delay_seconds(self.delay_seconds)?;
-        if !queue.attributes.is_fifo() {
+        if !is_fifo {
             return Ok(delay_seconds);
         }
         match delay_seconds {
@@ -167,13 +167,13 @@ impl OutgoingMessage<'_> {
         }
     }
 
-    fn check_ids(&self, queue: &QueueInfo) -> Result<(), ApiError> {
+    fn check_ids(&self, is_fifo: bool) -> Result<(), ApiError> {
         if let Some(id) = &self.group_id {
             check_identifier(id, "MessageGroupId", GROUP_ID_RULE)?;
         }
         if let Some(id) = &self.deduplication_id {
             let parameter = "MessageDeduplicationId";
-            if !queue.attributes.is_fifo() {
+            if !is_fifo {
                 return Err(ApiError::invalid(id.as_str(), parameter, WRONG_QUEUE_TYPE));
             }
             check_identifier(id, parameter, DEDUPLICATION_ID_RULE)?;
@@ -187,14 +187,14 @@ impl OutgoingMessage<'_> {
 /// A delivery time overrides any delay, so it is an error to set `DelaySeconds` as well. As an
 /// exception, `DelaySeconds` may be zero, because clients use that value to mean "no delay".
 fn check_deliver_at(
-    queue: &QueueInfo,
+    is_fifo: bool,
     attributes: &[Attribute<'_>],
     delay_seconds: Option<u32>,
 ) -> Result<Option<Timestamp>, ApiError> {
     let Some(deliver_at) = deliver_at_of(attributes)? else {
         return Ok(None);
     };
-    if queue.attributes.is_fifo() {
+    if is_fifo {
         let reason = WRONG_QUEUE_TYPE;
         return Err(ApiError::invalid(deliver_at.text, DELIVER_AT, reason));
     }
