@@ -123,7 +123,7 @@ def test_every_admin_route(node, user, logged):
     query = (("id", PADDING), ("body", PADDING))
     requests = []
     for method, route in sorted(admin_routes()):
-        path = route.format(account=quote(PADDING), name=quote(PADDING))
+        path = route.format(account=quote(PADDING), name=quote(PADDING), group=quote(PADDING))
         request = Request(method, host, path, query, headers, body)
         requests += [request, signer.sign(request)]
     lines = logged(requests)

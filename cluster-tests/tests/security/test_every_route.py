@@ -196,6 +196,8 @@ ROUTES = {
     ("GET", "/topics/{account}/{name}/history"): True,
     ("GET", "/functions"): True,
     ("GET", "/functions/{name}/history"): True,
+    ("GET", "/schedules"): True,
+    ("GET", "/schedules/{group}/{name}"): True,
     ("POST", "/nodes"): True,
     ("POST", "/nodes/prepare-stop"): True,
     ("POST", "/upgrade"): True,
@@ -229,8 +231,10 @@ def test_every_route_of_the_admin_port(closed, unique):
     client.of_service("sqs", closed.node.endpoint, ROOT).create_queue(QueueName=name)
     host = f"{closed.node.place.host}:{closed.node.admin_port}"
     for (method, route), is_the_roots in ROUTES.items():
-        path = route.format(account=client.ACCOUNT, name=name)
-        request = Request(method, host, path, headers={"content-type": "application/json"})
+        path = route.format(account=client.ACCOUNT, name=name, group="default")
+        # Without the parameter, another account would read its own schedules.
+        query = (("account", client.ACCOUNT),) if route.startswith("/schedules") else ()
+        request = Request(method, host, path, query, headers={"content-type": "application/json"})
         for who, stranger in closed.strangers("squorum").items():
             answer = send(stranger.signer.sign(request) if stranger.signer else request)
             assert answer.status in (401, 403), f"{method} {path} with {who}: {answer}"

@@ -18,6 +18,7 @@ from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.signatures import Request, Signer
 from squorum_tests.sqs.topic import Topic, envelope_in
 
+SCHEDULE = "/schedules/{group}/{name}"
 PEEKS = {f"/queues/{{account}}/{{name}}/{it}" for it in ("messages", "groups", "causes")}
 PRIVILEGED = {"/access", "/backup/chunk", "/backup/chunks", "/restore"}
 QUERIES = {
@@ -46,7 +47,8 @@ class OnCall:
 
     def admin(self, method: str, route: str, account: str = ACCOUNT):
         name = {"topics": "events", "functions": "f"}.get(route.split("/")[1], "jobs.fifo")
-        path, host = route.format(account=account, name=name), f"127.0.0.1:{self.node.admin_port}"
+        path = route.format(account=account, name=name, group="default")
+        host = f"127.0.0.1:{self.node.admin_port}"
         body = json.dumps({"message": "m"}).encode() if method == "POST" else b""
         headers = {"content-type": "application/json"}
         request = Request(method, host, path, QUERIES.get(route, ()), headers, body)
@@ -75,11 +77,14 @@ def node(make_node):
 @both_kinds
 def test_admin_routes(node, options):
     user = OnCall(node, *options)
-    hidden = PRIVILEGED if options else PRIVILEGED | PEEKS
+    hidden = PRIVILEGED if options else PRIVILEGED | PEEKS | {SCHEDULE}
     for method, route in sorted(admin_routes()):
         answer = user.admin(method, route)
         is_allowed = route not in hidden if method == "GET" else route.endswith("/match")
-        assert answer.status == (200 if is_allowed else 403), f"{method} {route}: {answer.body!r}"
+        allowed = 404 if route == SCHEDULE else 200
+        assert answer.status == (allowed if is_allowed else 403), (
+            f"{method} {route}: {answer.body!r}"
+        )
         assert (b"confidential" in answer.body) == (is_allowed and route.endswith("/messages"))
 
 

@@ -345,7 +345,7 @@ def test_every_admin_route_but_the_health_checks_is_throttled(start):
     create(node, "sqs", "jobs", key=ROOT)
 
     def statuses(method: str, route: str, **headers: str) -> set[int]:
-        path = route.format(account=client.ACCOUNT, name="jobs")
+        path = route.format(account=client.ACCOUNT, name="jobs", group="default")
         request = Request(method, f"127.0.0.1:{node.admin_port}", path, headers=headers)
         signed = request if headers else Signer(ROOT, service="squorum").sign(request)
         return {answer.status for answer in burst(signed)}

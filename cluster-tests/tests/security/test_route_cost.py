@@ -170,7 +170,7 @@ def routes(tmp_path_factory) -> Iterator[Routes]:
         make.sns.subscribe(TopicArn=topic, Protocol="sqs", Endpoint=queue, Attributes=filtered)
         mapping = Mapping(lambda_at(node.endpoint, ROOT), queue, "function", Enabled=False)
         names = {"uuid": mapping.uuid, "arn": mapping.arn, "account": topic.split(":")[4]}
-        yield Routes(node, {**names, "name": "plain"})
+        yield Routes(node, {**names, "name": "plain", "group": "default"})
 
 
 @pytest.mark.parametrize(

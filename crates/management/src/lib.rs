@@ -43,7 +43,7 @@ pub use self::observe::Observer;
 pub use self::observe::{
     DeliveryCounts, EncryptionObservation, GroupObservation, LogObservation, MemberCounts,
     MessageTotals, NamedQueue, Observation, PlacementObservation, PushObservation, QueuesByName,
-    ReplicaLag,
+    ReplicaLag, ScheduleCounts,
 };
 use self::rpc::ManagementService;
 

@@ -1,4 +1,4 @@
-//! Types that describe the problems of queues and subscriptions.
+//! Types that describe the problems of queues, subscriptions and schedule groups.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -15,7 +15,7 @@ pub struct ProblemList {
 /// A problem and the resource that has it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ResourceProblem {
-    /// The ARN of the queue or subscription.
+    /// The ARN of the queue, the subscription or the schedule group.
     pub resource: String,
     /// The ARN of the resource's dead-letter queue, whose problems usually have the same cause.
     /// Omitted if it has none.
@@ -32,7 +32,8 @@ pub struct Diagnosis {
     /// closest of these.
     pub problem: Problem,
     /// The exact kind of problem. This is the value of `problem`, or one of `paused`, `limited`,
-    /// `queue-full`, `expiry-risk` and `inactive-controls`. Later versions may add values. Older
+    /// `queue-full`, `expiry-risk` and `inactive-controls`. For a schedule group, it is
+    /// `failing-schedules`, `waiting-schedules` or `lost-runs`. Later versions may add values. Older
     /// nodes omit the field.
     #[serde(default)]
     pub kind: String,
@@ -52,8 +53,9 @@ pub struct Diagnosis {
     pub message_id: Option<String>,
     /// The ID of the affected FIFO message group, if there is one.
     pub group_id: Option<String>,
-    /// The number of notifications that the subscription has recently dropped, if there are any.
-    /// Problems that have this field are listed first.
+    /// The number of notifications that the subscription has recently dropped, or of runs that the
+    /// schedule group has recently dropped or skipped, if there are any. Problems that have this
+    /// field are listed first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dropped: Option<u64>,
 }

@@ -17,6 +17,9 @@ use squorum_pipeline::{
     AccessError, AccessRequest, Action, Authentication, Call, Operation, Port, Requirement,
     Resource, Served,
 };
+use squorum_proto::schedule::Group;
+use squorum_records::TypedRecords;
+use squorum_schedules::groups;
 use squorum_types::service::Authorized;
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueArn, QueueName, Region};
@@ -93,10 +96,28 @@ impl RouteCall<'_> {
 
     /// Returns the `region` parameter, or `None` if it is invalid.
     fn region(&self) -> Option<Region> {
+        Region::parse(&self.parameter("region", Region::DEFAULT)?)
+    }
+
+    /// Returns the last value of a query parameter, or `None` if the query is malformed.
+    fn parameter(&self, name: &str, default: &str) -> Option<String> {
         let Query(parameters) =
             Query::<Vec<(String, String)>>::try_from_uri(&self.head.uri).ok()?;
-        let region = parameters.iter().rfind(|(name, _)| name == "region");
-        Region::parse(region.map_or(Region::DEFAULT, |(_, region)| region))
+        let found = parameters.into_iter().rfind(|(it, _)| it == name);
+        Some(found.map_or_else(|| default.to_owned(), |(_, value)| value))
+    }
+
+    /// Determines the account and the region of a request for schedules. If either is invalid, the
+    /// handler reports the error after the caller has been authorized.
+    async fn load_scope(&self, call: &Call<'_>, mut loaded: Loaded) -> Result<Loaded, RouteError> {
+        // The groups and their tags are read from the local replica.
+        call.backend.catch_up().await.map_err(RouteError::Service)?;
+        let account = self.parameter("account", call.caller.account.as_str());
+        let account = account.and_then(|it| AccountId::parse(&it));
+        loaded.account = account.clone().unwrap_or(call.caller.account.clone());
+        loaded.region = self.region().unwrap_or_default();
+        loaded.target.scope = account.zip(self.region());
+        Ok(loaded)
     }
 }
 
@@ -180,6 +201,9 @@ impl Operation for RouteCall<'_> {
                 account: it.account.to_string(),
             });
         }
+        if let Rule::Schedules(_) | Rule::Schedule(_) = self.matched.route.rule {
+            return self.load_scope(call, loaded).await;
+        }
         let rule @ (Rule::Queue(_) | Rule::Messages(_)) = self.matched.route.rule else {
             return Ok(loaded);
         };
@@ -238,9 +262,11 @@ impl Operation for RouteCall<'_> {
             let arn = format!("arn:aws:squorum:{}:{owner}:cluster", Region::DEFAULT);
             AccessRequest::from(Resource::new("Squorum::Cluster", arn, owner, region))
         };
-        let (Rule::Queue(_) | Rule::Messages(_)) = self.matched.route.rule else {
-            return Ok(cluster());
-        };
+        match self.matched.route.rule {
+            Rule::Queue(_) | Rule::Messages(_) => {}
+            Rule::Schedules(_) | Rule::Schedule(_) => return Ok(schedules(call, loaded).into()),
+            _ => return Ok(cluster()),
+        }
         let mut access = AccessRequest::from(match &target.queue {
             Some(queue) => call.queue(queue)?,
             None => Resource::queue_name(account, region, &target.name),
@@ -302,13 +328,34 @@ impl Operation for RouteCall<'_> {
         result.unwrap_or_else(|error| match error {
             RouteError::Access(error) => Reply::rejection(error),
             RouteError::Service(error @ ServiceError::Internal { .. }) => {
-                tracing::error!(%error, "could not look up the queue for an admin request");
+                tracing::error!(%error, "could not look up the resource for an admin request");
                 Reply::text(StatusCode::INTERNAL_SERVER_ERROR, &error.to_string())
             }
             RouteError::Service(error) => {
                 Reply::text(StatusCode::SERVICE_UNAVAILABLE, &error.to_string())
             }
         })
+    }
+}
+
+/// Returns the schedule in the path with the tags of its group, or else all schedules of the account.
+fn schedules<'a>(call: &'a Call<'_>, loaded: &'a Loaded) -> Resource<'a> {
+    let (account, region) = (loaded.account.as_str(), &loaded.region);
+    let resource = |arn| Resource::new("AWS::Scheduler::Schedule", arn, account, region);
+    let Some(arn) = loaded.target.schedule() else {
+        let partition = region.partition();
+        return resource(format!(
+            "arn:{partition}:scheduler:{region}:{account}:schedule/*/*"
+        ));
+    };
+    let key = groups::key(&arn.group.to_string());
+    let tags = move || {
+        let group = call.backend.get::<Group>(&key)?;
+        Ok(group.into_iter().flat_map(|it| it.value.tags).collect())
+    };
+    Resource {
+        tags: Some(Box::new(tags)),
+        ..resource(arn.to_string())
     }
 }
 

@@ -81,6 +81,7 @@ impl Router {
             percent_decode_str(encoded).decode_utf8_lossy().into_owned()
         };
         (matched.target.account, matched.target.name) = (segment("account"), segment("name"));
+        matched.target.group = segment("group");
         matched.route = route;
         matched
     }

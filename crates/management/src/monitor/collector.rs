@@ -8,6 +8,7 @@ use super::metadata_version;
 use squorum_proto::decode_shards;
 use squorum_proto::gateway::ReadOverviewResponse;
 use squorum_proto::push::JobReport;
+use squorum_schedules::GroupArn;
 use squorum_types::service::ServiceError;
 use squorum_types::{NodeId, QueueId, Timestamp};
 use tokio::time::Instant;
@@ -185,6 +186,7 @@ impl Collector {
 
     /// Returns the jobs that have a problem. A job keeps its failures until a call succeeds, so they
     /// count only while messages are waiting, or while a subscription turns them into dead letters.
+    /// The runner of a schedule group forgets old failures itself, so those always count.
     fn failing_jobs(&mut self, messages: &Backlogs, now: Timestamp) -> Vec<JobReport> {
         let has_messages = |job: &JobReport| {
             messages
@@ -195,9 +197,11 @@ impl Collector {
             (self.catalog.subscribers.dead_letter_queues).contains_key(&job.id)
                 && now.ms_since(Timestamp(job.last_error_at_ms)) < RECENT_FAILURE_MS
         };
-        let jobs = self.members.failing_jobs().filter(|job| {
-            !job.idle_reason.is_empty() || has_messages(job) || is_dead_lettering(job)
-        });
+        let is_current = |job: &JobReport| {
+            has_messages(job) || is_dead_lettering(job) || GroupArn::parse(&job.id).is_some()
+        };
+        let jobs = self.members.failing_jobs();
+        let jobs = jobs.filter(|job| !job.idle_reason.is_empty() || is_current(job));
         let mut jobs = Vec::from_iter(jobs.cloned());
         jobs.sort_by(|one, other| one.id.cmp(&other.id));
         jobs.dedup_by(|one, other| one.id == other.id);

@@ -14,10 +14,12 @@ use squorum_node::traffic::QueueTraffic;
 pub struct QueuesOverview {
     /// All queues except internal ones, ordered by name, account and region.
     pub queues: Vec<QueueOverview>,
-    /// The mappings and subscriptions that are idle, or that have messages and keep failing.
+    /// The mappings and subscriptions that are idle, or that have messages and keep failing, and
+    /// the schedule groups that are waiting or failing.
     /// `failing_since_ms` is set for all of them.
     pub failing_jobs: Vec<JobReport>,
-    /// The notifications that were recently dropped, sorted by the ARN of the subscription.
+    /// The notifications and runs that were recently lost, sorted by the ARN of their subscription
+    /// or schedule group.
     pub drops: Vec<DropReport>,
     /// The members that did not respond. Requests that these members handled are missing from the
     /// traffic statistics.

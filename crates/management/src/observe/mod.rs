@@ -19,7 +19,7 @@ pub use self::observation::{
     NamedQueue, Observation, QueuesByName, ReplicaLag,
 };
 pub use self::placement::PlacementObservation;
-pub use self::push::{DeliveryCounts, PushObservation};
+pub use self::push::{DeliveryCounts, PushObservation, ScheduleCounts};
 use crate::administration::Administration;
 use crate::monitor::Monitor;
 

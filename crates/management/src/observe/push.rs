@@ -1,4 +1,5 @@
-//! Collects the metrics of the calls that this node makes to functions and to subscribed URLs.
+//! Collects the metrics of the calls that this node makes to functions and to subscribed URLs,
+//! and of the schedules that it runs.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -6,6 +7,7 @@ use std::time::Duration;
 use super::Observer;
 use squorum_functions::{CallMetrics, PushHost, Subject, has_problem};
 use squorum_proto::push::JobReport;
+use squorum_schedules::{ScheduleMetrics, ScheduleStore};
 use squorum_topics::{SubscriptionArn, TopicArn};
 use squorum_types::QueueId;
 use squorum_types::measure::DurationCounts;
@@ -20,6 +22,18 @@ pub struct PushObservation {
     pub topics: BTreeMap<TopicArn, DeliveryCounts>,
     /// The totals for the topics that exceed the limit on individual metrics.
     pub other_topics: DeliveryCounts,
+    pub schedules: ScheduleCounts,
+}
+
+/// A snapshot of the [`ScheduleMetrics`].
+#[derive(Clone, Debug, Default)]
+pub struct ScheduleCounts {
+    pub enqueued: u64,
+    pub dead_lettered: u64,
+    pub dropped: u64,
+    pub skipped: u64,
+    pub retries: u64,
+    pub lateness: DurationCounts,
 }
 
 /// A snapshot of the [`CallMetrics`] of a function or topic, and of the jobs that this node runs for
@@ -45,7 +59,10 @@ pub struct DeliveryCounts {
 
 impl Observer {
     pub(super) fn observe_push(&self) -> PushObservation {
-        let mut push = PushObservation::default();
+        let mut push = PushObservation {
+            schedules: ScheduleCounts::new(self.gateway.schedule_metrics()),
+            ..PushObservation::default()
+        };
         for (subject, metrics) in self.gateway.push_activity().metrics() {
             let counts = DeliveryCounts::new(&metrics);
             match subject {
@@ -76,6 +93,19 @@ impl Observer {
             }
         }
         push
+    }
+}
+
+impl ScheduleCounts {
+    fn new(metrics: &ScheduleMetrics) -> ScheduleCounts {
+        ScheduleCounts {
+            enqueued: metrics.enqueued.get(),
+            dead_lettered: metrics.dead_lettered.get(),
+            dropped: metrics.dropped.get(),
+            skipped: metrics.skipped.get(),
+            retries: metrics.retries.get(),
+            lateness: metrics.lateness.read(),
+        }
     }
 }
 

@@ -24,10 +24,12 @@ impl Observer {
         // Rank the queues using all of their partitions, not just the ones that this node leads.
         // That way every member selects the same queues, and their metrics can be summed across
         // nodes.
-        for queue in top_queues(&self.monitor.known_backlogs()) {
-            if let Ok(Some(info)) = self.gateway.groups.meta.live_queue(queue)
-                && !info.name.is_internal()
-            {
+        let visible = |queue| {
+            let info = self.gateway.groups.meta.live_queue(queue).ok().flatten();
+            info.filter(|it| !it.name.is_internal())
+        };
+        for queue in top_queues(&self.monitor.known_backlogs(), |it| visible(it).is_some()) {
+            if let Some(info) = visible(queue) {
                 named.insert(QueueKey::from_info(&info), queue);
             }
         }
@@ -63,15 +65,22 @@ impl Observer {
     }
 }
 
-fn top_queues(queues: &BTreeMap<QueueId, QueueMessages>) -> BTreeSet<QueueId> {
+/// Only visible queues compete, because schedule groups would always be among the largest and oldest.
+fn top_queues(
+    queues: &BTreeMap<QueueId, QueueMessages>,
+    is_visible: impl Fn(QueueId) -> bool,
+) -> BTreeSet<QueueId> {
     let mut largest: Vec<_> = queues.iter().collect();
     let mut oldest = largest.clone();
     largest.sort_by_key(|(_, messages)| Reverse(messages.total()));
     oldest.sort_by_key(|(_, messages)| Reverse(messages.oldest_age));
     let chosen = [largest, oldest];
-    let chosen = chosen
-        .iter()
-        .flat_map(|queues| queues.iter().take(TOP_QUEUES));
+    let chosen = chosen.iter().flat_map(|queues| {
+        queues
+            .iter()
+            .filter(|it| is_visible(*it.0))
+            .take(TOP_QUEUES)
+    });
     chosen.map(|(queue, _)| **queue).collect()
 }
 
@@ -91,8 +100,8 @@ mod tests {
             };
             (QueueId(number), messages)
         };
-        let chosen = top_queues(&(0..1_000).map(queue).collect());
-        let expected = (0..200).chain(800..1_000).map(QueueId);
+        let chosen = top_queues(&(0..1_000).map(queue).collect(), |it| it.0 != 0);
+        let expected = (1..=200).chain(800..1_000).map(QueueId);
         assert_eq!(chosen, expected.collect());
     }
 }

@@ -282,7 +282,10 @@ impl ClusterStatus {
         self.findings.push(finding);
         // Among findings of equal severity, the loss of messages comes first.
         self.findings.sort_by_key(|finding| {
-            let is_loss = finding.kind() == Some(FindingKind::NotificationsDropped);
+            let is_loss = matches!(
+                finding.kind(),
+                Some(FindingKind::NotificationsDropped | FindingKind::ScheduleRunsLost)
+            );
             std::cmp::Reverse((finding.severity, is_loss))
         });
     }

@@ -657,6 +657,36 @@ finding_kinds! {
             the policy. If the mapping or subscription is no longer needed, delete it.",
         page: ("Troubleshooting", "operate/troubleshooting.md"),
     }
+    SchedulesFailing {
+        code: "schedules-failing",
+        severities: [Info],
+        meaning: "At least three consecutive attempts to run the schedules of a group have failed. \
+            When its retries are exhausted, a run goes to the schedule's dead-letter queue, or is \
+            dropped if there is none. The finding remains until a run of the group succeeds, or \
+            until no attempt has failed for 11 minutes.",
+        action: "Run `squorum schedule list` to find the schedules with failed attempts, and \
+            `squorum schedule show NAME` to see the error. Repair the target.",
+        page: ("Troubleshooting", "operate/troubleshooting.md"),
+    }
+    SchedulesWaiting {
+        code: "schedules-waiting",
+        severities: [Info],
+        meaning: "The cluster's clock has stepped forward by more than an hour. Schedules wait for \
+            five minutes, so that a wrong clock does not run them early.",
+        action: "Check the clocks of the nodes, and correct them before the wait ends. If the new \
+            time is correct, no action is needed.",
+        page: ("Troubleshooting", "operate/troubleshooting.md"),
+    }
+    ScheduleRunsLost {
+        code: "schedule-runs-lost",
+        severities: [Info],
+        meaning: "Runs were dropped because neither the target nor a dead-letter queue accepted \
+            them, or were skipped because they were too old to be made up. The finding remains \
+            until an hour after the last loss. It does not affect the health of the cluster.",
+        action: "Run `squorum schedule show NAME` to see the last failure. Repair the schedule's \
+            target or role, and give the schedule a dead-letter queue.",
+        page: ("Troubleshooting", "operate/troubleshooting.md"),
+    }
     PushSettingsDiffer {
         code: "push-settings-differ",
         severities: [Info],

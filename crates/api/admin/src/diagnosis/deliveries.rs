@@ -3,15 +3,19 @@
 use squorum_admin_api::problems::{Diagnosis, Problem};
 use squorum_admin_api::topics::SubscriptionProblem;
 use squorum_proto::push::{DropReport, JobReport};
+use squorum_schedules::GroupArn;
 use squorum_topics::SubscriptionArn;
 use squorum_types::calendar::iso_8601;
 use squorum_types::{QueueArn, Timestamp};
 
-use super::new;
 use super::text::{argument, count};
+use super::{new, schedules};
 
-/// Explains why a mapping, or a subscription to a URL or a function, is idle or failing.
+/// Explains why the job of a mapping, a subscription or a schedule group is idle or failing.
 pub(crate) fn of_job(job: &JobReport) -> Diagnosis {
+    if let Some(group) = GroupArn::parse(&job.id) {
+        return schedules::of_job(&group, job);
+    }
     let endpoint = match job.function.as_str() {
         "" => "the subscribed URL".to_owned(),
         name => format!("the function {name}"),
@@ -40,12 +44,24 @@ pub(crate) fn of_job(job: &JobReport) -> Diagnosis {
     }
 }
 
-/// Explains that a subscription has dropped notifications. `current` is the subscription's other
-/// problem, if it still has one.
-///
+/// Explains the losses of a subscription or a schedule group. `current` is its other problem, if it
+/// still has one.
+pub(crate) fn of_drops(drops: &DropReport, current: Option<Diagnosis>) -> Diagnosis {
+    let mut diagnosis = match GroupArn::parse(&drops.subscription) {
+        Some(group) => schedules::of_drops(&group, drops),
+        None => of_dropped_notifications(drops),
+    };
+    if let Some(current) = current {
+        diagnosis.cause += &format!(" {}", current.cause);
+        diagnosis.since_ms = diagnosis.since_ms.min(current.since_ms);
+        diagnosis.command = current.command;
+    }
+    diagnosis
+}
+
 /// The kind remains `FailingSubscription`, because released clients reject kinds that they do not
 /// know.
-pub(crate) fn of_drops(drops: &DropReport, current: Option<Diagnosis>) -> Diagnosis {
+fn of_dropped_notifications(drops: &DropReport) -> Diagnosis {
     let verb = if drops.count == 1 { "was" } else { "were" };
     let cause = format!(
         "{} {verb} dropped, most recently at {} because {}.",
@@ -56,18 +72,12 @@ pub(crate) fn of_drops(drops: &DropReport, current: Option<Diagnosis>) -> Diagno
     let next_step = "Repair the subscriber, and give the subscription a working dead-letter queue. \
         Dropped notifications cannot be recovered, so publish them again if they are needed.";
     let since = Timestamp(drops.first_at_ms);
-    let mut diagnosis = Diagnosis {
+    Diagnosis {
         title: "dropped notifications".to_owned(),
         command: show_topic(&drops.subscription),
         dropped: Some(drops.count),
         ..new(Problem::FailingSubscription, since, cause, next_step)
-    };
-    if let Some(current) = current {
-        diagnosis.cause += &format!(" {}", current.cause);
-        diagnosis.since_ms = diagnosis.since_ms.min(current.since_ms);
-        diagnosis.command = current.command;
     }
-    diagnosis
 }
 
 /// Explains why a subscription cannot deliver to its queue. Returns `None` for other problems.

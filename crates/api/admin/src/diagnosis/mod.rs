@@ -6,6 +6,7 @@
 mod controls;
 mod deliveries;
 mod queues;
+mod schedules;
 mod text;
 
 use std::cmp::Reverse;
@@ -35,8 +36,8 @@ fn new(problem: Problem, since: Timestamp, cause: String, next_step: &str) -> Di
     }
 }
 
-/// Returns the `limit` most serious problems of all queues and subscriptions. Dropped
-/// notifications come first. Among problems of the same kind, the most recent come first.
+/// Returns the `limit` most serious problems of all queues, subscriptions and schedule groups.
+/// Losses come first. Among problems of the same kind, the most recent come first.
 pub(crate) fn all(
     overview: &QueuesOverview,
     subscriptions: &SubscriptionWatch,

@@ -22,6 +22,7 @@ mod process;
 mod push;
 mod queues;
 mod requests;
+mod schedules;
 mod scrub;
 
 use std::fmt;
@@ -153,6 +154,7 @@ impl Collector for Scrape {
         }
         if let Some(node) = &self.node {
             push::write(&mut encoder, &node.push)?;
+            schedules::write(&mut encoder, &node.push.schedules)?;
         }
         Ok(())
     }

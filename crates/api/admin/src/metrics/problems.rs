@@ -1,10 +1,11 @@
-//! Exports the problems of queues and subscriptions, so that alerts agree with the console and the
-//! command line.
+//! Exports the problems of queues, subscriptions and schedule groups, so that alerts agree with the
+//! console and the command line.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use squorum_admin_api::problems::ResourceProblem;
+use squorum_schedules::GroupArn;
 use squorum_topics::SubscriptionArn;
 use squorum_types::QueueArn;
 
@@ -19,6 +20,7 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, problems: &[ResourceProble
         BTreeMap::<Labels, u64>::new(),
     );
     let mut paused = BTreeMap::<Labels, u64>::new();
+    let mut groups = BTreeMap::<Labels, u64>::new();
     for ResourceProblem {
         resource,
         diagnosis,
@@ -46,6 +48,14 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, problems: &[ResourceProble
                 ("subscription", arn.id.to_string()),
             ];
             subscriptions.insert(labels, since);
+        } else if let Some(arn) = GroupArn::parse(resource) {
+            let labels = vec![
+                ("account", arn.account.to_string()),
+                ("region", arn.region.to_string()),
+                ("schedule_group", arn.name().to_owned()),
+                ("problem", diagnosis.kind.clone()),
+            ];
+            groups.insert(labels, since);
         }
     }
     encoder.gauges(
@@ -62,5 +72,10 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, problems: &[ResourceProble
         "squorum_subscription_problem_start_time_seconds",
         "Time at which the subscription began to fail, in seconds since the Unix epoch",
         subscriptions,
+    )?;
+    encoder.gauges(
+        "squorum_schedule_group_problem_start_time_seconds",
+        "Time at which a problem of the schedule group began, in seconds since the Unix epoch",
+        groups,
     )
 }

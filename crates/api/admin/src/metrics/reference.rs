@@ -81,6 +81,9 @@ const SECTIONS: &[(&str, &str, &str)] = &[
         "These metrics cover the `http`, `https` and `lambda` subscriptions of each topic. A node \
          exports them once it has been the runner of such a subscription. It keeps separate series \
          for 500 topics, and aggregates the rest under `topic=\"(others)\"`."),
+    ("squorum_schedule_runs_total", "Schedules",
+        "One node executes the runs of a schedule group, so sum these metrics over all nodes. The \
+         delay that a flexible time window chooses does not count as lateness."),
     ("aws_sqs_approximate_number_of_messages_visible_average", "CloudWatch names",
         "`GET /metrics?names=cloudwatch` returns the following metrics instead of the \
          standard ones. They use the same names as CloudWatch exporters, so that \
@@ -96,6 +99,7 @@ const ENUMERATED_LABELS: &[&str] = &[
     "answer",
     "limit",
     "operation",
+    "outcome",
     "port",
     "reason",
     "result",

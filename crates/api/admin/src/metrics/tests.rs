@@ -96,7 +96,7 @@ fn push() -> PushObservation {
     PushObservation {
         functions: [("resize".to_owned(), counts.clone())].into(),
         topics: [(topic, counts)].into(),
-        other_topics: DeliveryCounts::default(),
+        ..PushObservation::default()
     }
 }
 
@@ -146,6 +146,7 @@ fn sample_problems() -> Vec<ResourceProblem> {
     let resources = [
         "arn:aws:sqs:us-east-1:000000000000:jobs",
         "arn:aws:sns:us-east-1:000000000000:events:11111111-1111-1111-1111-111111111111",
+        "arn:aws:scheduler:us-east-1:000000000000:schedule-group/default",
     ];
     let mut diagnosis = crate::diagnosis::of_job(&Default::default());
     diagnosis.kind = "paused".to_owned();

@@ -43,10 +43,11 @@ standard JSON escaping, so take care when you print these strings to a terminal.
 There are two ways to authenticate:
 
 - **Signature.** Sign the request with AWS Signature Version 4, using the service name `squorum`. The caller's
-  policies must allow the route's permission. If the route applies to a single queue, the permission is checked
-  against that queue. Otherwise, it is checked against the resource
+  policies must allow the route's permission. The `/schedules` routes need the same permissions as the
+  Scheduler API. If a route applies to a single queue, the permission is checked against that queue. Otherwise,
+  it is checked against the resource
   `arn:aws:squorum:us-east-1:000000000000:cluster`. `AdministratorAccess` is the only AWS managed policy that
-  includes these permissions.
+  includes the `squorum:` permissions.
 - **Owner token.** Send the contents of the file `owner-token`, from the node's data directory, in the
   `X-Squorum-Owner` header. The token grants access to every route on that node. It changes each time the node
   starts.

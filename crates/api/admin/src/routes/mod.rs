@@ -21,6 +21,7 @@ mod request;
 mod response;
 mod restore;
 mod route;
+mod schedules;
 mod scrub;
 mod session;
 mod status;

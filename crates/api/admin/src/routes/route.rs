@@ -15,8 +15,8 @@ use serde_json::Value;
 use squorum_admin_api::SERVICE;
 use squorum_admin_api::session::SessionCaller;
 use squorum_pipeline::{AccessError, Action, Call, Category, Permission, Signature};
-use squorum_types::QueueId;
 use squorum_types::service::QueueInfo;
+use squorum_types::{AccountId, QueueId, Region};
 
 use super::description::Description;
 use crate::hosts::Hosts;
@@ -46,6 +46,10 @@ pub(crate) enum Rule {
     Queue(&'static str),
     /// Like `Queue`, but used for a route that returns the contents of messages or acts on them.
     Messages(&'static str),
+    /// The caller must have the given permission for the schedules of an account in a region.
+    Schedules(&'static str),
+    /// The caller must have the given permission for the schedule that is named in the path.
+    Schedule(&'static str),
 }
 
 /// The resource that a request path identifies. Handlers receive it as an
@@ -56,6 +60,10 @@ pub(crate) struct Target {
     /// segments, both this field and `name` are empty.
     pub(crate) account: String,
     pub(crate) name: String,
+    /// The decoded `{group}` path segment, or empty if the path has none.
+    pub(crate) group: String,
+    /// The account and the region of a request for schedules, or `None` if either is invalid.
+    pub(crate) scope: Option<(AccountId, Region)>,
     /// The identity that signed the request. It is only set for [`Rule::Session`].
     pub(crate) caller: Option<SessionCaller>,
     /// The queue that is named in the path. This is `None` if the route does not operate on a queue
@@ -194,12 +202,14 @@ impl Route {
     /// Returns the description of this route that the request pipeline needs to authorize and audit
     /// a request. `name` is the event name for the audit log.
     pub(crate) fn action<'a>(&self, name: &'a str) -> Action<'a> {
-        use Rule::{Cluster, Messages, Metrics, Owner, Public, Queue, Status};
+        use Rule::{Cluster, Messages, Metrics, Owner, Public, Queue, Schedule, Schedules, Status};
         let (signature, category) = match self.rule {
             Public => (Signature::Link, Category::Health),
             Rule::Session => (Signature::Optional, Category::Monitoring),
             Messages(_) if self.is_read_only => (Signature::Required, Category::Peek),
             Status(_) | Metrics(_) => (Signature::Required, Category::Monitoring),
+            // The response contains the schedule's input, so it is audited like `GetSchedule`.
+            Schedule(_) => (Signature::Required, Category::Read),
             _ if self.is_read_only => (Signature::Required, Category::Report),
             _ => (Signature::RequiredOncePrepared, Category::Write),
         };
@@ -214,6 +224,7 @@ impl Route {
                 Cluster(it) | Status(it) | Metrics(it) | Queue(it) | Messages(it) => {
                     Permission::Policy(it)
                 }
+                Schedules(it) | Schedule(it) => Permission::Policy(it),
             },
             signature,
             category,

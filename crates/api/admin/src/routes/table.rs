@@ -20,6 +20,7 @@ use squorum_admin_api::recovery::{RecoveryRequest, ShardRecoveryPlan};
 use squorum_admin_api::restore::{
     GroupProgress, RestoreFinished, RestoreNumber, RestoreStatus, RestoreStep,
 };
+use squorum_admin_api::schedules::{ScheduleDetails, ScheduleList};
 use squorum_admin_api::scrub::{ScrubOverview, ScrubStarted, ScrubStep};
 use squorum_admin_api::session::Session as SessionReport;
 use squorum_admin_api::status::StatusReport;
@@ -33,13 +34,13 @@ use squorum_proto::queue::MessageAction;
 use super::description::Parameter;
 use super::description::ParameterKind::{Boolean, Family, Integer, List, Text};
 use super::route::Rule::{
-    Cluster, Messages, Metrics, Owner, Public, Queue, Queues, Session, Status,
+    Cluster, Messages, Metrics, Owner, Public, Queue, Queues, Schedule, Schedules, Session, Status,
 };
 use super::route::{CallHandler, Route};
 use super::{
     access, backup, functions, health, history, keys, messages, metrics, nodes, policy, problems,
-    queues, rebalance, recovery, restore, scrub, session, status, stop, topic_match, topics,
-    upgrade,
+    queues, rebalance, recovery, restore, schedules, scrub, session, status, stop, topic_match,
+    topics, upgrade,
 };
 use crate::hosts::Hosts;
 
@@ -81,6 +82,7 @@ pub(crate) fn sections() -> Vec<(&'static str, Vec<Route>)> {
         ("Causes and message groups", grouping()),
         ("Actions on messages", message_actions()),
         ("Topics and functions", topics()),
+        ("Schedules", schedules()),
         ("Security", security()),
         ("Administration", administration()),
         ("Scrubbing", scrubbing()),
@@ -139,7 +141,7 @@ fn monitoring() -> Vec<Route> {
         Route::get("/problems", Cluster(GET_STATUS), problems::list)
             .without_quorum()
             .filters_queues()
-            .summary("Lists the problems of all queues and subscriptions.")
+            .summary("Lists the problems of all queues, subscriptions and schedule groups.")
             .details("See [Problems](../operate/inspecting-queues.md#problems). The response can \
                 be up to four seconds old.")
             .parameters(&[
@@ -393,6 +395,38 @@ fn topics() -> Vec<Route> {
             // The request contains a message, which must stay out of the audit log.
             .audited_as(|_, _| None)
             .response::<TopicMatches>(),
+    ]
+}
+
+#[rustfmt::skip]
+fn schedules() -> Vec<Route> {
+    const OWNER: Parameter = Text.named("account", "The 12-digit account ID. Defaults to the \
+        caller's account.");
+    vec![
+        Route::get("/schedules", Schedules("scheduler:ListSchedules"), schedules::list)
+            .summary("Lists schedules with their next run and their last outcome.")
+            .parameters(&[
+                OWNER,
+                REGION,
+                Text.named("group", "Returns only the schedules of this group."),
+                Text.named("prefix", "Returns only the schedules whose names start with this text."),
+                Integer.named("limit", "The maximum number of schedules to return, from 1 to \
+                    1,000. Defaults to 100."),
+                Text.named("after", "To fetch the next page, set this to the `next` value from \
+                    the previous response."),
+            ])
+            .response::<ScheduleList>(),
+        Route::get("/schedules/{group}/{name}", Schedule("scheduler:GetSchedule"), schedules::show)
+            .summary("Returns a schedule's definition, its next runs and its last failure.")
+            .details("The response contains the schedule's input, so the audit log records every \
+                request. Conditions on resource tags refer to the tags of the group.")
+            .parameters(&[
+                Text.named("{group}", "The name of the schedule's group."),
+                Text.named("{name}", "The name of the schedule."),
+                OWNER,
+                REGION,
+            ])
+            .response::<ScheduleDetails>(),
     ]
 }
 

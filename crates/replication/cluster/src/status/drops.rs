@@ -7,7 +7,7 @@ use squorum_proto::push::{DropReport, PushReport};
 use squorum_types::NodeId;
 
 use super::names::counted;
-use super::{Finding, FindingKind};
+use super::{Finding, FindingKind, schedules};
 
 /// Maximum number of subscriptions that the finding describes.
 const DESCRIBED_MAX: usize = 3;
@@ -37,7 +37,8 @@ pub fn merge_drops<'a>(reports: impl Iterator<Item = &'a DropReport>) -> Vec<Dro
 }
 
 pub(super) fn finding(reports: &[(NodeId, &PushReport)]) -> Option<Finding> {
-    let mut drops = merge_drops(reports.iter().flat_map(|(_, report)| &report.drops));
+    let drops = reports.iter().flat_map(|(_, report)| &report.drops);
+    let mut drops = merge_drops(drops.filter(|it| !schedules::is_group(&it.subscription)));
     drops.sort_by_key(|it| Reverse(it.count));
     let total = drops
         .iter()

@@ -15,6 +15,7 @@ mod placement_findings;
 #[cfg(test)]
 mod placement_tests;
 mod push;
+mod schedules;
 #[cfg(test)]
 mod tests;
 mod topology;

@@ -10,7 +10,7 @@ use squorum_proto::push::{JobReport, PushReport};
 use squorum_types::NodeId;
 
 use super::build::StatusInput;
-use super::{Finding, FindingKind, drops};
+use super::{Finding, FindingKind, drops, schedules};
 
 /// Maximum number of jobs that one finding describes.
 const DESCRIBED_MAX: usize = 3;
@@ -21,6 +21,7 @@ pub(super) fn findings(input: &StatusInput<'_>) -> Vec<Finding> {
     let reports = Vec::from_iter(reports);
     let mut findings = job_findings(&reports);
     findings.extend(drops::finding(&reports));
+    findings.extend(schedules::findings(&reports));
     findings.extend(different_settings(input, &reports));
     findings
 }
@@ -29,6 +30,7 @@ pub(super) fn findings(input: &StatusInput<'_>) -> Vec<Finding> {
 fn job_findings(reports: &[(NodeId, &PushReport)]) -> Vec<Finding> {
     // Two nodes can report the same job while one of them takes it over.
     let jobs = reports.iter().flat_map(|(_, report)| &report.problems);
+    let jobs = jobs.filter(|job| !schedules::is_group(&job.id));
     let jobs = BTreeMap::from_iter(jobs.map(|job| (&job.id, job)));
     let is_partial = reports
         .iter()

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde_json::json;
 use squorum_meta::{ClusterId, ClusterMembership, MemberState};
-use squorum_proto::push::{JobReport, PushReport};
+use squorum_proto::push::{DropReport, JobReport, PushReport};
 use squorum_types::{GroupId, GroupMembership, NodeId, Timestamp};
 
 use super::*;
@@ -713,6 +713,38 @@ fn failing_and_idle_jobs_are_reported_without_degrading_the_cluster() {
             report.push.get_or_insert_default().problems = (0..8).map(job).collect();
         });
         assert_eq!(scenario.finding(ClusterHealth::Healthy).kind(), Some(kind));
+    }
+}
+
+#[test]
+fn schedule_groups_have_their_own_findings_and_do_not_degrade_the_cluster() {
+    let group = "arn:aws:scheduler:us-east-1:000000000000:schedule-group/nightly";
+    let with_job = |idle_reason: &str| PushReport {
+        problems: vec![JobReport {
+            id: group.to_owned(),
+            idle_reason: idle_reason.to_owned(),
+            ..JobReport::default()
+        }],
+        ..PushReport::default()
+    };
+    let with_drops = PushReport {
+        drops: vec![DropReport {
+            subscription: group.to_owned(),
+            count: 2,
+            ..DropReport::default()
+        }],
+        ..PushReport::default()
+    };
+    for (push, kind) in [
+        (with_job(""), FindingKind::SchedulesFailing),
+        (with_job("the clock jumped"), FindingKind::SchedulesWaiting),
+        (with_drops, FindingKind::ScheduleRunsLost),
+    ] {
+        let mut scenario = Scenario::new();
+        scenario.change(2, |report| report.push = Some(push.clone()));
+        let finding = scenario.finding(ClusterHealth::Healthy);
+        assert_eq!(finding.kind(), Some(kind));
+        assert!(finding.why.contains(&format!("schedule group {group}")));
     }
 }
 

@@ -1,7 +1,7 @@
 //! `squorum queue list`: lists queues, starting with those that have a problem.
 
 use clap::Args;
-use squorum_admin_api::problems::{Problem, ProblemList};
+use squorum_admin_api::problems::{Problem, ProblemList, ResourceProblem};
 use squorum_admin_api::queues::{LIMIT, LIMIT_DEFAULT, Order, QueueList, QueueSummary};
 use squorum_client::admin::AdminClient;
 use squorum_client::output::{Output, count, json_line, render};
@@ -104,10 +104,13 @@ pub(super) fn run(
     // An older node does not have this route, and the caller may lack the permission for it.
     let others = (!is_filtered).then(|| admin.get::<ProblemList>("/problems", TIMEOUT).ok());
     let others = others.flatten().unwrap_or_default();
+    let is_of_group = |it: &ResourceProblem| it.resource.contains(":schedule-group/");
+    let has_group_problem = others.problems.iter().any(is_of_group);
     let [drops, others] = [true, false]
         .map(|has_drops| render(&others, |list| failing_subscriptions(list, has_drops)));
     let without_problems = match (has_no_quorum, drops.is_empty() && others.is_empty()) {
         (true, _) => "Problems cannot be ruled out without a quorum",
+        (false, false) if has_group_problem => "No queue has a problem, but a schedule group does",
         (false, false) => "No queue has a problem, but a subscription is failing",
         (false, true) => "No problems were found",
     };
@@ -134,7 +137,8 @@ pub(crate) fn uncounted_shards(shards: &[u16]) -> String {
     }
 }
 
-/// Explains either the failing subscriptions that have dropped notifications, or the other ones.
+/// Explains either the subscriptions and schedule groups that have lost messages, or the other failing
+/// ones.
 fn failing_subscriptions(list: &ProblemList, has_drops: bool) -> String {
     let failing = list
         .problems

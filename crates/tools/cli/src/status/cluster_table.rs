@@ -91,11 +91,16 @@ pub(crate) fn conclusion(status: &ClusterStatus) -> String {
     text + "\n"
 }
 
-/// Returns the finding about dropped notifications. It does not affect the cluster's health, but it
-/// means that messages were lost.
+/// Returns the first finding about dropped notifications or runs. It does not affect the cluster's
+/// health, but it means that messages were lost.
 pub(crate) fn dropped_notifications(status: &ClusterStatus) -> Option<&Finding> {
     let mut findings = status.findings.iter();
-    findings.find(|it| it.code.as_deref() == Some("notifications-dropped"))
+    findings.find(|it| {
+        matches!(
+            it.code.as_deref(),
+            Some("notifications-dropped" | "schedule-runs-lost")
+        )
+    })
 }
 
 /// Describes which Raft groups have no leader, for use in the summary line.

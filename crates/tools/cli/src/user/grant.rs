@@ -70,6 +70,8 @@ pub(super) fn on_call_policy(reads_messages: bool) -> Value {
         "squorum:ExplainPolicy",
     ];
     actions.extend(reads_messages.then_some("squorum:PeekMessages"));
+    // A schedule's definition contains the message that it sends.
+    actions.extend(reads_messages.then_some("scheduler:GetSchedule"));
     actions.extend([
         "sqs:Get*",
         "sqs:List*",
@@ -77,6 +79,8 @@ pub(super) fn on_call_policy(reads_messages: bool) -> Value {
         "sns:List*",
         "lambda:Get*",
         "lambda:List*",
+        "scheduler:GetScheduleGroup",
+        "scheduler:List*",
     ]);
     actions.extend(["iam:Get*", "iam:List*", "iam:Simulate*"]);
     allow_everywhere("OnCall", &actions)

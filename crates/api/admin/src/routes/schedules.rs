@@ -1,0 +1,203 @@
+//! Handlers for `GET /schedules` and `GET /schedules/{group}/{name}`.
+
+use axum::Extension;
+use axum::extract::{Query, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+use squorum_admin_api::schedules::{
+    LastRun, PAGE_LENGTH_MAX, PendingRetry, RunCounts, RunFailure, RunOutcome, ScheduleDetails,
+    ScheduleList, ScheduleState, ScheduleSummary, ScheduledTime,
+};
+use squorum_proto::schedule::{self as stored, Schedule, Summary};
+use squorum_schedules::{GroupArn, ScheduleArn, ScheduleError, format_utc, lifecycle, schedules};
+use squorum_types::service::{Authorized, ServiceError};
+
+use super::Target;
+use super::response::{json, rejection};
+use crate::state::AdminState;
+
+const LIMIT_DEFAULT: usize = 100;
+const NEXT_RUNS: usize = 5;
+const INVALID_NAME: &str = "invalid schedule name, group name, account ID or region";
+
+/// The handlers take the account and the region from the target, for which the request was authorized.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ListParameters {
+    #[serde(rename = "account")]
+    _account: Option<IgnoredAny>,
+    #[serde(rename = "region")]
+    _region: Option<IgnoredAny>,
+    group: Option<String>,
+    #[serde(default)]
+    prefix: String,
+    #[serde(default)]
+    after: String,
+    limit: Option<usize>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ShowParameters {
+    #[serde(rename = "account")]
+    _account: Option<IgnoredAny>,
+    #[serde(rename = "region")]
+    _region: Option<IgnoredAny>,
+}
+
+pub(crate) async fn list(
+    State(state): State<AdminState>,
+    Extension(target): Extension<Authorized<Target>>,
+    Query(parameters): Query<ListParameters>,
+) -> Result<Response, Response> {
+    let invalid = |reason| rejection(StatusCode::BAD_REQUEST, reason);
+    let (account, region) = target.scope.as_ref().ok_or_else(|| invalid(INVALID_NAME))?;
+    let count_max = parameters.limit.unwrap_or(LIMIT_DEFAULT);
+    if !(1..=PAGE_LENGTH_MAX).contains(&count_max) {
+        return Err(invalid("limit must be a number from 1 to 1000"));
+    }
+    let query = schedules::Query {
+        region,
+        account,
+        group: parameters.group.as_deref(),
+        prefix: &parameters.prefix,
+        is_disabled: None,
+        after: &parameters.after,
+        count_max,
+    };
+    let running = state.running().ok_or_else(|| starting(&state))?;
+    let page = schedules::list(&**running.node.gateway(), query).await;
+    let page = page.map_err(|error| failure(&error))?;
+    let rows = page.schedules.into_iter();
+    Ok(json(&ScheduleList {
+        schedules: rows.map(|(arn, it)| summary(&arn, it)).collect(),
+        next: page.next,
+    }))
+}
+
+pub(crate) async fn show(
+    State(state): State<AdminState>,
+    Extension(target): Extension<Authorized<Target>>,
+    _: Query<ShowParameters>,
+) -> Result<Response, Response> {
+    let arn = target.schedule();
+    let arn = arn.ok_or_else(|| rejection(StatusCode::BAD_REQUEST, INVALID_NAME))?;
+    let running = state.running().ok_or_else(|| starting(&state))?;
+    let schedule = schedules::get(&**running.node.gateway(), &arn).await;
+    let schedule = schedule.map_err(|error| failure(&error))?;
+    Ok(json(&details(&arn, schedule)))
+}
+
+impl Target {
+    /// Returns the schedule that the request names, or `None` if a part of its name is invalid.
+    pub(crate) fn schedule(&self) -> Option<ScheduleArn> {
+        let (account, region) = self.scope.clone()?;
+        GroupArn::new(region, account, &self.group)?.schedule(&self.name)
+    }
+}
+
+fn starting(state: &AdminState) -> Response {
+    rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status())
+}
+
+fn failure(error: &ScheduleError) -> Response {
+    match error {
+        ScheduleError::NoGroup(_) => {
+            rejection(StatusCode::NOT_FOUND, "the schedule group does not exist")
+        }
+        ScheduleError::NoSchedule(_) => {
+            rejection(StatusCode::NOT_FOUND, "the schedule does not exist")
+        }
+        ScheduleError::Service(ServiceError::Internal { .. }) => {
+            tracing::error!(%error, "could not read schedules for an admin request");
+            rejection(StatusCode::INTERNAL_SERVER_ERROR, &error.to_string())
+        }
+        _ => rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
+    }
+}
+
+fn summary(arn: &ScheduleArn, summary: Summary) -> ScheduleSummary {
+    ScheduleSummary {
+        arn: arn.to_string(),
+        group: arn.group.name().to_owned(),
+        name: arn.name().to_owned(),
+        state: match (summary.is_disabled, summary.next_run_at_ms) {
+            (true, _) => ScheduleState::Disabled,
+            (false, Some(_)) => ScheduleState::Enabled,
+            (false, None) => ScheduleState::Completed,
+        },
+        last_outcome: outcome(summary.last_outcome()),
+        expression: summary.expression,
+        time_zone: summary.time_zone,
+        target: summary.target_arn,
+        next_run_at_ms: summary.next_run_at_ms,
+        failed_attempts: summary.failed_attempts,
+        last_run_at_ms: summary.last_run_at_ms,
+    }
+}
+
+fn details(arn: &ScheduleArn, schedule: Schedule) -> ScheduleDetails {
+    let summary = summary(arn, lifecycle::summary(&schedule));
+    let upcoming = Vec::from_iter(lifecycle::upcoming(&schedule).take(NEXT_RUNS));
+    let definition = schedule.definition.unwrap_or_default();
+    // This node's time zone database may lack a zone that another node has accepted.
+    let timetable = lifecycle::timetable_of(&definition).ok();
+    let time = |at_ms| ScheduledTime {
+        at_ms,
+        local: (timetable.as_ref()).map_or_else(|| format_utc(at_ms), |it| it.format_local(at_ms)),
+    };
+    let target = definition.target.unwrap_or_default();
+    let counts = schedule.counts.unwrap_or_default();
+    ScheduleDetails {
+        summary,
+        description: definition.description,
+        start_ms: definition.start_ms,
+        end_ms: definition.end_ms,
+        window_minutes: Some(definition.window_minutes).filter(|it| *it > 0),
+        is_deleted_after_completion: definition.is_deleted_after_completion,
+        role: target.role_arn,
+        input: target.input,
+        message_group_id: Some(target.message_group_id).filter(|it| !it.is_empty()),
+        dead_letter_queue: Some(target.dead_letter_arn).filter(|it| !it.is_empty()),
+        retries_max: target.retries_max,
+        age_max_seconds: target.age_max_seconds,
+        created_at_ms: schedule.created_at_ms,
+        modified_at_ms: schedule.modified_at_ms,
+        next_runs: upcoming.into_iter().map(time).collect(),
+        retry: schedule.next.and_then(|run| {
+            Some(PendingRetry {
+                first_attempt_at_ms: run.first_attempt_at_ms,
+                due_at_ms: run.due_at_ms,
+                failure: run_failure(run.failure?),
+            })
+        }),
+        last_run: schedule.last.and_then(|run| {
+            Some(LastRun {
+                scheduled: time(run.scheduled_at_ms),
+                ended_at_ms: run.ended_at_ms,
+                outcome: outcome(run.outcome())?,
+                failure: run.failure.map(run_failure),
+            })
+        }),
+        counts: RunCounts {
+            enqueued: counts.enqueued,
+            failed: counts.failed,
+            skipped: counts.skipped,
+        },
+    }
+}
+
+fn outcome(outcome: stored::RunOutcome) -> Option<RunOutcome> {
+    match outcome {
+        stored::RunOutcome::Unspecified => None,
+        stored::RunOutcome::Enqueued => Some(RunOutcome::Enqueued),
+        stored::RunOutcome::DeadLettered => Some(RunOutcome::DeadLettered),
+        stored::RunOutcome::Dropped => Some(RunOutcome::Dropped),
+    }
+}
+
+fn run_failure(stored::Failure { code, message }: stored::Failure) -> RunFailure {
+    RunFailure { code, message }
+}
