@@ -37,7 +37,9 @@ def test_every_key_of_the_schema_is_applied_and_exported(user):
             assert exported[name][key] == settings[key], (name, key)
     schema = json.loads((ROOT / "docs/reference/resources.schema.json").read_text())
     # Roles are not exported, so test_roles.py reads their keys back through the IAM API.
-    del schema["definitions"]["role"]
+    # test_declared_schedules.py covers the keys of schedules and their groups.
+    for kind in ("role", "schedule", "schedule-group"):
+        del schema["definitions"][kind]
     keys = {(kind, key) for kind, it in schema["definitions"].items() for key in it["properties"]}
     used = {(name[0], key) for name, settings in declared.items() for key in settings}
     assert keys ^ used == {("topic", "archive-policy"), ("subscription", "url")}
@@ -92,6 +94,7 @@ def test_an_endpoint_without_sns_and_lambda_exports_its_queues(tmp_path):
     assert (result.returncode, result.stdout) == (0, "[queues.a]\nvisibility-timeout = 7\n")
     assert "the SNS API" in result.stderr
     assert "the Lambda API" in result.stderr
+    assert "the Scheduler API" in result.stderr
 
 
 @pytest.mark.long("starts moto")

@@ -204,14 +204,9 @@ impl Reconciler {
                 target = target.through(&self.clients.writer.retrying_for(Duration::ZERO));
             }
             let message = failure.error.to_string();
-            let topic = change
-                .name
-                .split(' ')
-                .next()
-                .filter(|_| change.kind == Kind::Subscription);
-            let topic = topic.and_then(|name| self.failures.get(&(Kind::Topic, name.to_owned())));
+            let parent = parent_key(change).and_then(|it| self.failures.get(&it));
             let needs_upgrade = message.contains("squorum upgrade finish")
-                || topic.is_some_and(|it| it.needs_upgrade);
+                || parent.is_some_and(|it| it.needs_upgrade);
             if !needs_upgrade && !self.failures.contains_key(&key(change)) {
                 tracing::warn!(kind = %change.kind, name = change.name, error = message, "cannot create a declared resource");
             }
@@ -228,6 +223,16 @@ impl Reconciler {
         }
         Ok(())
     }
+}
+
+/// Returns the key of a subscription's topic, or of a schedule's group.
+fn parent_key(change: &Change) -> Option<(Kind, String)> {
+    let (kind, separator) = match change.kind {
+        Kind::Subscription => (Kind::Topic, ' '),
+        Kind::Schedule => (Kind::ScheduleGroup, '/'),
+        _ => return None,
+    };
+    Some((kind, change.name.split_once(separator)?.0.to_owned()))
 }
 
 fn key(change: &Change) -> (Kind, String) {

@@ -2,13 +2,13 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | [`aws`] | The client for the SQS, SNS, Lambda, IAM and STS APIs |
+//! | [`aws`] | The client for the SQS, SNS, Lambda, Scheduler, IAM and STS APIs |
 //! | [`admin`] | The client for a node's admin API |
 //! | [`transport`] | The connection flags, and single HTTP requests |
 //! | [`credentials`] | The user's credentials, region and CA bundle |
 //! | [`controls`] | Interprets the values of delivery controls |
 //! | [`paths`] | Expands `~` in paths |
-//! | [`reference`](mod@reference) | Parses the name, URL or ARN of a queue or topic |
+//! | [`reference`](mod@reference) | Parses the name, URL or ARN of a queue, topic or schedule |
 //! | [`output`], [`table`] | Print results and errors |
 //!
 //! Every tool is recompiled when this crate changes, so it holds only code that several tools use.

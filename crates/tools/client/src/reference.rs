@@ -1,4 +1,4 @@
-//! Parses the name, URL or ARN of a queue or topic.
+//! Parses the name, URL or ARN of a queue, topic or schedule.
 
 use std::fmt;
 
@@ -7,11 +7,18 @@ use squorum_types::{AccountId, QueueName, Region};
 use thiserror::Error;
 
 const TOPIC_NAME_BYTES_MAX: usize = 256;
+const SCHEDULE_NAME_BYTES_MAX: usize = 64;
+
+/// The role of a schedule for which the user names none. It need not exist while authentication is
+/// disabled.
+pub const DEFAULT_SCHEDULE_ROLE: &str = "scheduler";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     Queue,
     Topic,
+    /// The name of a schedule may be preceded by its group and a slash.
+    Schedule,
 }
 
 impl Kind {
@@ -20,6 +27,7 @@ impl Kind {
         match self {
             Kind::Queue => "sqs",
             Kind::Topic => "sns",
+            Kind::Schedule => "scheduler",
         }
     }
 
@@ -27,6 +35,7 @@ impl Kind {
         match self {
             Kind::Queue => QUEUE_NAME_BYTES_MAX,
             Kind::Topic => TOPIC_NAME_BYTES_MAX,
+            Kind::Schedule => SCHEDULE_NAME_BYTES_MAX,
         }
     }
 
@@ -34,6 +43,7 @@ impl Kind {
         match self {
             Kind::Queue => "a name, ACCOUNT/REGION/NAME, a queue URL or a queue ARN",
             Kind::Topic => "a name, ACCOUNT/REGION/NAME or a topic ARN",
+            Kind::Schedule => "a name, GROUP/NAME, ACCOUNT/REGION/GROUP/NAME or a schedule ARN",
         }
     }
 }
@@ -43,11 +53,12 @@ impl fmt::Display for Kind {
         f.write_str(match self {
             Kind::Queue => "queue",
             Kind::Topic => "topic",
+            Kind::Schedule => "schedule",
         })
     }
 }
 
-/// A queue or topic as the user wrote it. A part that the text does not specify is `None`.
+/// A resource as the user wrote it. A part that the text does not specify is `None`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reference {
     pub account: Option<AccountId>,
@@ -84,10 +95,12 @@ impl Reference {
     }
 
     /// Like [`parse`](Self::parse), but does not validate the name, which may contain wildcards.
+    /// The caller must use this function for a schedule, whose name has other rules.
     pub fn parse_pattern(kind: Kind, text: &str) -> Result<Reference, ReferenceError> {
         let parsed = match text.split_once("://") {
             Some(("http" | "https", rest)) if kind == Kind::Queue => from_url(rest),
             Some(_) => None,
+            None if kind == Kind::Schedule => from_schedule(text),
             None if text.starts_with("arn:") => from_arn(kind, text),
             None => from_path(&Vec::from_iter(text.split('/'))),
         };
@@ -109,6 +122,17 @@ fn from_path(segments: &[&str]) -> Option<Reference> {
         [account, name] => from_parts(Some(account), None, name),
         [account, region, name] => from_parts(Some(account), Some(region), name),
         _ => None,
+    }
+}
+
+fn from_schedule(text: &str) -> Option<Reference> {
+    if let ["arn", _, "scheduler", region, account, path] = *Vec::from_iter(text.split(':')) {
+        return from_parts(Some(account), Some(region), path.strip_prefix("schedule/")?);
+    }
+    match *Vec::from_iter(text.splitn(3, '/')) {
+        _ if text.starts_with("arn:") => None,
+        [account, region, name] => from_parts(Some(account), Some(region), name),
+        _ => from_parts(None, None, text),
     }
 }
 

@@ -18,6 +18,8 @@ pub(crate) async fn read(
     let options = ExportOptions {
         topics: arguments.queues.is_empty() && !arguments.no_topics && !arguments.messages_only,
         mappings: arguments.with_mappings,
+        // A copied schedule would run at both endpoints.
+        schedules: false,
     };
     let exported = Box::pin(export(source, options)).await;
     let mut export = exported.map_err(|error| MigrateError::Read(Side::Source, error))?;

@@ -7,14 +7,16 @@ use serde_json::Value;
 use squorum_client::aws::Client;
 use squorum_client::controls::is_ended_pause;
 use squorum_functions::mask_secrets;
+use squorum_schedules::DEFAULT_GROUP;
 use squorum_types::Timestamp;
 use squorum_types::controls::{Control, PREFIX};
 
+use crate::model::schedule::{TARGET_KEYS, split_name, timetable};
 use crate::model::{Kind, Resources, Settings, Topic, mapping_name, subscription_name};
 use crate::plan::topics_by_queue;
 use crate::policy;
 use crate::remote::{
-    Existing, RequestFailed, found, mappings, queues, read_all, subscriptions, topics,
+    Existing, RequestFailed, found, mappings, queues, read_all, schedules, subscriptions, topics,
 };
 use crate::scope::Scope;
 
@@ -23,6 +25,8 @@ use crate::scope::Scope;
 pub struct ExportOptions {
     pub topics: bool,
     pub mappings: bool,
+    /// The schedule groups and the recurring schedules.
+    pub schedules: bool,
 }
 
 impl Default for ExportOptions {
@@ -30,6 +34,7 @@ impl Default for ExportOptions {
         ExportOptions {
             topics: true,
             mappings: true,
+            schedules: true,
         }
     }
 }
@@ -41,8 +46,8 @@ pub struct Export {
     pub warnings: Vec<String>,
 }
 
-/// Reads the definitions in the client's account and region. An endpoint that lacks the SNS or
-/// Lambda API causes a warning.
+/// Reads the definitions in the client's account and region. An endpoint that lacks the SNS,
+/// Lambda or Scheduler API causes a warning.
 pub async fn export(client: &Client, options: ExportOptions) -> Result<Export, RequestFailed> {
     let mut export = Export::default();
     let urls = queues::queue_urls(client).await?;
@@ -89,6 +94,15 @@ pub async fn export(client: &Client, options: ExportOptions) -> Result<Export, R
         }
         export.resources.mappings.sort_by_cached_key(mapping_name);
     }
+    if options.schedules {
+        match Box::pin(export.read_schedules(client)).await {
+            // Credentials that were sufficient before schedules were exported must keep working.
+            Err(failure) if failure.error.is_denied() => export.warnings.push(format!(
+                "no schedules were exported, because {failure}; to skip them, add --no-schedules"
+            )),
+            read => export.unless_missing("Scheduler", "schedules", read)?,
+        }
+    }
     export.remove_inactive_controls();
     export.remove_dangling_references();
     export.remove_implied_statements();
@@ -99,6 +113,22 @@ fn portable(kind: Kind, own_arn: &str, existing: &Existing) -> Settings {
     Scope::of_arn(own_arn)
         .unwrap_or_else(Scope::unknown)
         .generalize(kind, &existing.settings)
+}
+
+fn now() -> Timestamp {
+    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH);
+    Timestamp(since_epoch.unwrap_or_default().as_millis() as u64)
+}
+
+/// Returns the reason that a file with this schedule could not be applied, if there is one.
+fn schedule_problem(settings: &Settings) -> Option<&'static str> {
+    match timetable(settings) {
+        _ if !TARGET_KEYS.iter().any(|key| settings.has(key)) => {
+            Some("a resources file cannot express its target")
+        }
+        Err(_) => Some("Squorum does not support its expression or time zone"),
+        Ok(it) => it.first(now().0).is_none().then_some("it has no runs left"),
+    }
 }
 
 impl Export {
@@ -173,10 +203,48 @@ impl Export {
         })
     }
 
+    /// Adds the groups and their recurring schedules. The queues and topics must have been read.
+    async fn read_schedules(&mut self, client: &Client) -> Result<(), RequestFailed> {
+        let groups = schedules::list_groups(client).await?;
+        let recurring = schedules::list_recurring(client).await?;
+        let resources = &mut self.resources;
+        let needed = groups
+            .into_iter()
+            .filter(|it| it.id != DEFAULT_GROUP || it.settings.has("tags"));
+        resources.schedule_groups = needed.map(|it| (it.id, it.settings)).collect();
+        for schedule in recurring {
+            let (name, group) = (&schedule.id, split_name(&schedule.id).0);
+            let has_group = group == DEFAULT_GROUP || resources.schedule_groups.contains_key(group);
+            let problem = (!has_group).then_some("its group is being created or deleted");
+            if let Some(problem) = problem.or_else(|| schedule_problem(&schedule.settings)) {
+                self.warnings
+                    .push(format!("schedule {name} was left out, because {problem}"));
+                continue;
+            }
+            let mut settings = portable(Kind::Schedule, &schedule.arn, &schedule);
+            // A target need not exist, but a file can refer to an undeclared one only by its ARN.
+            for (key, service) in [
+                ("queue", "sqs"),
+                ("dead-letter-queue", "sqs"),
+                ("topic", "sns"),
+            ] {
+                let target = settings.text(key);
+                let is_declared = match service {
+                    "sqs" => resources.queues.contains_key(target),
+                    _ => resources.topics.contains_key(target),
+                };
+                if !is_declared && !target.is_empty() && !target.starts_with("arn:") {
+                    settings.set(key, Scope::unknown().arn(service, target));
+                }
+            }
+            resources.schedules.insert(schedule.id, settings);
+        }
+        Ok(())
+    }
+
     /// Removes the pauses that have ended, and the reserved tags that hold no valid control.
     fn remove_inactive_controls(&mut self) {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH);
-        let now = Timestamp(now.unwrap_or_default().as_millis() as u64);
+        let now = now();
         for (name, queue) in &mut self.resources.queues {
             if is_ended_pause(Control::Paused, queue.text("paused"), now) {
                 queue.remove("paused");

@@ -1,8 +1,8 @@
-//! Queues, topics, subscriptions, event source mappings and roles as data.
+//! Queues, topics, subscriptions, event source mappings, schedules and roles as data.
 //!
 //! [`export`] reads the definitions at an endpoint into [`Resources`], and [`apply`] makes an
-//! endpoint match them. Both use only the public SQS, SNS, Lambda and IAM APIs, so the endpoint can be
-//! Squorum, Amazon SQS or an emulator.
+//! endpoint match them. Both use only the public SQS, SNS, Lambda, Scheduler and IAM APIs, so the
+//! endpoint can be Squorum, Amazon SQS or an emulator.
 //!
 //! ```text
 //! commands, file   the command line, and the resources file

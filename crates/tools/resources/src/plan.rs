@@ -114,6 +114,15 @@ pub(crate) fn items(resources: &Resources) -> Vec<Item> {
     }
     let mappings = resources.mappings.iter();
     items.extend(mappings.map(|it| item(Kind::Mapping, mapping_name(it), it, BTreeSet::new())));
+    for (kind, all) in [
+        (Kind::ScheduleGroup, &resources.schedule_groups),
+        (Kind::Schedule, &resources.schedules),
+    ] {
+        items.extend(
+            all.iter()
+                .map(|(name, it)| item(kind, name.clone(), it, BTreeSet::new())),
+        );
+    }
     items
 }
 
@@ -191,9 +200,11 @@ impl Item {
             .as_ref()
             .map(|it| (&it.settings, scope.generalize(self.kind, &it.settings)));
         let mut differences = Vec::new();
+        // The queue of a schedule can change, because it is not part of the schedule's name.
+        let is_in_name = |key| self.kind != Kind::Schedule && ENDPOINT_KEYS.contains(&key);
         for (field, value) in desired
             .fields(self.kind)
-            .filter(|(field, _)| !ENDPOINT_KEYS.contains(&field.key))
+            .filter(|(field, _)| !is_in_name(field.key))
         {
             let from = match &current {
                 None if is_empty(value) => continue,

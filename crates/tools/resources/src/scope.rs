@@ -46,13 +46,14 @@ impl Scope {
     }
 
     pub(crate) fn arn(&self, service: &str, resource: &str) -> String {
+        let region = if service == "iam" { "" } else { &self.region };
         format!(
-            "arn:{}:{service}:{}:{}:{resource}",
-            self.partition, self.region, self.account
+            "arn:{}:{service}:{region}:{}:{resource}",
+            self.partition, self.account
         )
     }
 
-    /// Replaces queue names, function names and placeholders with the ARNs and IDs of this scope.
+    /// Replaces the names of resources and the placeholders with the ARNs and IDs of this scope.
     pub(crate) fn resolve(&self, kind: Kind, settings: &Settings) -> Settings {
         rewrite(kind, settings, |value, text| match prefix(value) {
             Some((service, prefix)) if !text.is_empty() && !text.starts_with("arn:") => {
@@ -114,7 +115,9 @@ pub(crate) fn is_scoped(value: &Type) -> bool {
         Type::Queue
             | Type::Queues
             | Type::Function
+            | Type::Topic
             | Type::Role
+            | Type::RoleName
             | Type::Document(
                 Document::AccessPolicy | Document::DataProtectionPolicy | Document::TrustPolicy
             )
@@ -125,6 +128,8 @@ pub(crate) fn is_scoped(value: &Type) -> bool {
 fn prefix(value: &Type) -> Option<(&'static str, &'static str)> {
     match value {
         Type::Queue | Type::Queues => Some(("sqs", "")),
+        Type::Topic => Some(("sns", "")),
+        Type::RoleName => Some(("iam", "role/")),
         Type::Function => Some(("lambda", "function:")),
         _ => None,
     }

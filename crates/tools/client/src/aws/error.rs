@@ -46,7 +46,7 @@ impl CallError {
         matches!(self, CallError::Rejected { code, .. } if code == expected)
     }
 
-    /// Returns `true` if the queue, topic, subscription, mapping or role does not exist.
+    /// Returns `true` if the queue, topic, subscription, mapping, schedule or role does not exist.
     pub fn is_not_found(&self) -> bool {
         let codes = [
             "QueueDoesNotExist",

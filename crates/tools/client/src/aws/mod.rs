@@ -1,4 +1,4 @@
-//! The client for the SQS, SNS, Lambda, IAM and STS APIs.
+//! The client for the SQS, SNS, Lambda, Scheduler, IAM and STS APIs.
 //!
 //! ```text
 //! Client      encodes a call in the JSON, Query or REST protocol, and retries it
@@ -20,7 +20,7 @@ mod xml;
 
 use std::fmt::Debug;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
@@ -49,6 +49,7 @@ pub enum Service {
     Sqs,
     Sns,
     Lambda,
+    Scheduler,
     Iam,
     Sts,
 }
@@ -60,6 +61,7 @@ impl Service {
             Service::Sqs => "sqs",
             Service::Sns => "sns",
             Service::Lambda => "lambda",
+            Service::Scheduler => "scheduler",
             Service::Iam => "iam",
             Service::Sts => "sts",
         }
@@ -183,6 +185,26 @@ impl Client {
         path: &str,
         input: &Value,
     ) -> Result<Value, CallError> {
+        self.rest(Service::Lambda, method, path, input).await
+    }
+
+    /// Calls the Scheduler API. A null `input` sends no body.
+    pub async fn scheduler(
+        &self,
+        method: Method,
+        path: &str,
+        input: &Value,
+    ) -> Result<Value, CallError> {
+        self.rest(Service::Scheduler, method, path, input).await
+    }
+
+    async fn rest(
+        &self,
+        service: Service,
+        method: Method,
+        path: &str,
+        input: &Value,
+    ) -> Result<Value, CallError> {
         let request = Request::builder().method(method).uri(path);
         let request = match input {
             Value::Null => request.body(Bytes::new()),
@@ -190,7 +212,7 @@ impl Client {
                 .header(CONTENT_TYPE, "application/json")
                 .body(input.to_string().into()),
         };
-        from_json(&self.call(Service::Lambda, request, Duration::ZERO).await?)
+        from_json(&self.call(service, request, Duration::ZERO).await?)
     }
 
     async fn call(
@@ -217,6 +239,16 @@ impl Client {
             }
         }
     }
+}
+
+/// Returns a new `ClientToken`, by which the Scheduler API recognizes a retried request.
+pub fn client_token() -> String {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH);
+    format!(
+        "{}-{}",
+        std::process::id(),
+        now.unwrap_or_default().as_nanos()
+    )
 }
 
 /// Parses a response. Some endpoints send an empty body for an action that has no result.

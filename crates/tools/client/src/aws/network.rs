@@ -29,6 +29,8 @@ pub struct ClientOptions {
     pub sns: Option<Address>,
     /// The default is chosen in the same way as for `sns`.
     pub lambda: Option<Address>,
+    /// The default is chosen in the same way as for `sns`.
+    pub scheduler: Option<Address>,
     /// The default is the region in the host name of Amazon SQS, or else the user's configured region.
     pub region: Option<Region>,
     /// The AWS profile. The default is the credentials in the environment, or else `AWS_PROFILE`.
@@ -45,6 +47,7 @@ impl ClientOptions {
             sqs,
             sns: None,
             lambda: None,
+            scheduler: None,
             region: None,
             profile: None,
             ca: None,
@@ -58,10 +61,18 @@ impl Client {
     /// the credentials and the CA certificates. Connections are opened when they are needed.
     pub async fn connect(options: ClientOptions) -> Result<Client, CallError> {
         let (sqs, ca) = (options.sqs, options.ca.or_else(credentials::ca_bundle));
-        let [sns, lambda] = [(options.sns, "sns"), (options.lambda, "lambda")]
-            .map(|(given, service)| given.unwrap_or_else(|| addresses::of_service(&sqs, service)));
+        let [sns, lambda, scheduler] = [
+            (options.sns, "sns"),
+            (options.lambda, "lambda"),
+            (options.scheduler, "scheduler"),
+        ]
+        .map(|(given, service)| given.unwrap_or_else(|| addresses::of_service(&sqs, service)));
         let connect_timeout = Duration::from_secs(10);
-        let pool = Pool::new([&sqs, &sns, &lambda], ca.as_deref(), connect_timeout)?;
+        let pool = Pool::new(
+            [&sqs, &sns, &lambda, &scheduler],
+            ca.as_deref(),
+            connect_timeout,
+        )?;
         let source = Profile {
             name: options.profile,
             sqs: sqs.clone(),
@@ -75,7 +86,12 @@ impl Client {
         };
         let signer = signer.into();
         let network = Network {
-            route: Route::ByService { sqs, sns, lambda },
+            route: Route::ByService {
+                sqs,
+                sns,
+                lambda,
+                scheduler,
+            },
             identity: Identity::Profile { source, signer },
             agent: Some(concat!("Squorum/", env!("CARGO_PKG_VERSION"), " resources")),
             response_timeout: TIMEOUT,
@@ -137,8 +153,9 @@ enum Route {
         sqs: Address,
         sns: Address,
         lambda: Address,
+        scheduler: Address,
     },
-    /// One node that serves every API except Lambda at the given path.
+    /// One node that serves every API except the REST APIs at the given path.
     Node(Address, Uri),
     /// The nodes of one cluster, in order of preference.
     Failover(Vec<Address>),
@@ -187,15 +204,25 @@ impl Network {
     async fn route(&self, mut call: Call) -> Result<Response<Bytes>, CallError> {
         let endpoint = match &self.route {
             Route::Failover(endpoints) => return self.fail_over(endpoints, &call).await,
-            // Lambda selects the action by the path, so its requests keep their own.
-            Route::Node(address, _) if call.service == Service::Lambda => address,
+            // A REST API selects the action by the path, so its requests keep their own.
+            Route::Node(address, _)
+                if matches!(call.service, Service::Lambda | Service::Scheduler) =>
+            {
+                address
+            }
             Route::Node(address, path) => {
                 *call.request.uri_mut() = path.clone();
                 address
             }
-            Route::ByService { sqs, sns, lambda } => match call.service {
+            Route::ByService {
+                sqs,
+                sns,
+                lambda,
+                scheduler,
+            } => match call.service {
                 Service::Sns => sns,
                 Service::Lambda => lambda,
+                Service::Scheduler => scheduler,
                 Service::Iam | Service::Sts if addresses::aws_region(sqs).is_some() => {
                     let problem = "roles cannot be applied to AWS; move them to a separate file";
                     return Err(CallError::Setup(problem.to_owned()));

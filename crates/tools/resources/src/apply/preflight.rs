@@ -3,6 +3,9 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
+use squorum_client::reference::DEFAULT_SCHEDULE_ROLE;
+use squorum_schedules::SERVICE_PRINCIPAL;
+
 use super::{ApplyError, Target};
 use crate::model::Kind;
 use crate::plan::{Action, Change, Item};
@@ -16,6 +19,7 @@ impl Target {
     /// Checks what depends on the endpoint's settings. A check that the user is not allowed to make is
     /// skipped, because the user may still be allowed to make the change.
     pub(super) async fn preflight(&self, changes: &[Change]) -> Result<(), ApplyError> {
+        Box::pin(self.check_default_role(changes)).await?;
         let needs_check = |change: &&Change| {
             let declared = &self.items[change.item].declared;
             change.action != Action::Confirm && (declared.has("function") || declared.has("url"))
@@ -51,6 +55,28 @@ impl Target {
             })?;
         }
         Ok(())
+    }
+
+    /// Fails if a new schedule names no role, and the endpoint has roles but not the default one.
+    async fn check_default_role(&self, changes: &[Change]) -> Result<(), ApplyError> {
+        let is_default = |it: &Item| it.kind == Kind::Role && it.name == DEFAULT_SCHEDULE_ROLE;
+        let mut new = changes
+            .iter()
+            .filter(|it| it.kind == Kind::Schedule && it.action == Action::Create);
+        let change = new.find(|it| !self.items[it.item].declared.has("role"));
+        let Some(change) = change.filter(|_| !self.items.iter().any(is_default)) else {
+            return Ok(());
+        };
+        match roles::read(&self.client, DEFAULT_SCHEDULE_ROLE, false).await {
+            Err(failure) if failure.error.is_not_found() => Err(ApplyError::Rejected {
+                change: Box::new(change.clone()),
+                reason: format!(
+                    "its default role `{DEFAULT_SCHEDULE_ROLE}` does not exist; set role to a role \
+                     that trusts {SERVICE_PRINCIPAL} and may send to the target"
+                ),
+            }),
+            _ => Ok(()),
+        }
     }
 
     /// Returns the timeout of the function that an item calls. Fails if a new item names a function

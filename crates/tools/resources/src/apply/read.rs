@@ -2,11 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use squorum_schedules::DEFAULT_GROUP;
+
 use super::Target;
 use crate::model::Kind;
 use crate::plan::Item;
 use crate::remote::{
-    Existing, RequestFailed, found, mappings, queues, read_all, roles, subscriptions, topics,
+    Existing, RequestFailed, found, mappings, queues, read_all, roles, schedules, subscriptions,
+    topics,
 };
 use crate::scope::Scope;
 
@@ -157,6 +160,28 @@ impl Target {
             // not keep a node from creating the other resources.
             Err(failure) if failure.error.lacks_root_keys() => {}
             found => self.store(&positions, found?),
+        }
+        Ok(())
+    }
+
+    pub(super) async fn read_schedules(&mut self) -> Result<(), RequestFailed> {
+        let groups = self.positions(Kind::ScheduleGroup);
+        let declared = groups.iter().map(|index| &self.items[*index]);
+        let reads = Vec::from_iter(
+            declared
+                .map(|it| schedules::read_group(&self.client, &it.name, it.declared.has("tags"))),
+        );
+        let found = read_all(reads).await?;
+        self.store(&groups, found.into_iter().map(Option::flatten).collect());
+        let positions = self.positions(Kind::Schedule);
+        let names = positions.iter().map(|index| &self.items[*index].name);
+        let reads = Vec::from_iter(names.map(|name| schedules::read(&self.client, name)));
+        let found = read_all(reads).await?;
+        self.store(&positions, found);
+        if self.scope.is_none() && !positions.is_empty() {
+            // The ARN of a schedule's role needs the account, and the default group always exists.
+            let group = schedules::read_group(&self.client, DEFAULT_GROUP, false).await?;
+            self.learn_scope(&group.unwrap_or_default().arn);
         }
         Ok(())
     }

@@ -1,10 +1,13 @@
 //! Carries out single changes at an endpoint.
 
 use squorum_client::aws::Client;
+use squorum_client::reference::DEFAULT_SCHEDULE_ROLE;
 
 use crate::model::{Kind, Resources, Settings};
 use crate::plan::{self, Action, Change, Item};
-use crate::remote::{Existing, RequestFailed, mappings, queues, roles, subscriptions, topics};
+use crate::remote::{
+    Existing, RequestFailed, mappings, queues, roles, schedules, subscriptions, topics,
+};
 use crate::scope::{Scope, is_scoped};
 
 const REDRIVE: [&str; 2] = ["dead-letter-queue", "max-receive-count"];
@@ -39,6 +42,7 @@ impl Target {
         Box::pin(target.read_topics()).await?;
         Box::pin(target.read_mappings()).await?;
         Box::pin(target.read_roles()).await?;
+        Box::pin(target.read_schedules()).await?;
         Ok(target)
     }
 
@@ -138,6 +142,16 @@ impl Target {
                 subscriptions::create(client, &topic_of(item, &scope), &settings).await?;
             }
             Kind::Role => roles::create(client, &item.name, &settings).await?,
+            Kind::ScheduleGroup => schedules::create_group(client, &item.name, &settings).await?,
+            Kind::Schedule => {
+                if !settings.has("role") {
+                    settings.set(
+                        "role",
+                        scope.arn("iam", &format!("role/{DEFAULT_SCHEDULE_ROLE}")),
+                    );
+                }
+                schedules::create(client, &item.name, &settings).await?;
+            }
             Kind::Mapping => {
                 if self.scope.is_none() {
                     settings.set("function", item.declared.text("function"));
@@ -163,6 +177,8 @@ impl Target {
                 subscriptions::update(client, &existing.id, &settings, keys).await
             }
             Kind::Role => roles::update(client, &item.name, &settings, keys).await,
+            Kind::ScheduleGroup => schedules::tag_group(client, existing, &settings).await,
+            Kind::Schedule => schedules::update(client, existing, &settings).await,
             Kind::Mapping => mappings::update(client, existing, &settings, keys).await,
         }
     }

@@ -24,6 +24,10 @@ pub struct Arguments {
     #[arg(long)]
     no_mappings: bool,
 
+    /// Leave out schedules and their groups, and make no Scheduler requests
+    #[arg(long)]
+    no_schedules: bool,
+
     #[command(flatten)]
     connection: Connection,
 }
@@ -43,6 +47,7 @@ pub(super) async fn run(arguments: Arguments) -> ExitCode {
     let options = ExportOptions {
         topics: !arguments.no_topics,
         mappings: !arguments.no_mappings,
+        schedules: !arguments.no_schedules,
     };
     let exported = match Box::pin(export(&client, options)).await {
         Ok(exported) => exported,
@@ -50,6 +55,9 @@ pub(super) async fn run(arguments: Arguments) -> ExitCode {
             let hint = match failure.request.as_str() {
                 "ListTopics" => "; to export without topics, add --no-topics",
                 "ListEventSourceMappings" => "; to export without mappings, add --no-mappings",
+                "ListScheduleGroups" | "ListSchedules" => {
+                    "; to export without schedules, add --no-schedules"
+                }
                 _ => "",
             };
             return fail(format!("{failure}{hint}"));

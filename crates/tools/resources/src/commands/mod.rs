@@ -15,12 +15,12 @@ use squorum_types::Region;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Create and update the queues, topics, mappings and roles that a file declares
+    /// Create and update the queues, topics, mappings, schedules and roles that a file declares
     ///
     /// Nothing is deleted, and settings that the file omits keep their values. If the file has a
     /// mistake, nothing is applied. The endpoint can be Squorum, Amazon SQS or an emulator.
     Apply(apply::Arguments),
-    /// Print the queues, topics and mappings of an endpoint as a resources file
+    /// Print the queues, topics, mappings and recurring schedules of an endpoint as a resources file
     ///
     /// The file has the definitions of one account and region, and no messages. The endpoint can be
     /// Squorum, Amazon SQS or an emulator.
@@ -52,6 +52,10 @@ struct Connection {
     #[arg(long, value_name = "URL", value_parser = parse_endpoint, help_heading = CONNECTION_HEADING)]
     lambda_endpoint_url: Option<Address>,
 
+    /// URL of the Scheduler endpoint [default: --endpoint-url or, for Amazon SQS, the Scheduler host of its region]
+    #[arg(long, value_name = "URL", value_parser = parse_endpoint, help_heading = CONNECTION_HEADING)]
+    scheduler_endpoint_url: Option<Address>,
+
     /// Region of the resources [default: the region in the file, in the host name of Amazon SQS or in
     /// the AWS configuration]
     #[arg(long, value_name = "REGION", value_parser = region, help_heading = CONNECTION_HEADING)]
@@ -73,6 +77,7 @@ impl Connection {
         let options = ClientOptions {
             sns: self.sns_endpoint_url.clone(),
             lambda: self.lambda_endpoint_url.clone(),
+            scheduler: self.scheduler_endpoint_url.clone(),
             region: self.region.as_ref().or(declared_region).cloned(),
             profile: self.profile.clone(),
             ca: self.ca.clone(),

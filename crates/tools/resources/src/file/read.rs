@@ -1,28 +1,39 @@
 //! Builds the model from a parsed file, and collects the file's mistakes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde_json::Value;
 use squorum_functions::mask_password;
+use squorum_schedules::{DEFAULT_GROUP, is_valid_name};
 use squorum_topics::TopicArn;
 use squorum_types::{AccountId, QueueName, Region};
 
 use super::nearest::{excerpt, key_suggestion, suggestion};
 use super::tree::{Node, Shape};
 use super::{Mistake, rules, values};
+use crate::model::schedule::{join_name, split_name};
 use crate::model::{Kind, Resources, Settings, Topic, mapping_name, subscription_name};
 use crate::scope::Scope;
 
-const TOP_LEVEL_KEYS: [&str; 6] = ["queues", "topics", "mappings", "roles", "account", "region"];
+const TOP_LEVEL_KEYS: [&str; 8] = [
+    "queues",
+    "topics",
+    "mappings",
+    "roles",
+    "schedule-groups",
+    "schedules",
+    "account",
+    "region",
+];
 /// Reading stops at this number of mistakes, because finding suggestions takes time.
 const MISTAKES_MAX: usize = 200;
 
 #[derive(Default)]
 struct Reader {
-    queues: BTreeSet<String>,
+    names: values::Names,
     /// The account and region whose ARNs in the file stand for those of the target.
     origin: Option<Scope>,
-    /// The line on which each subscription, mapping and role was first declared.
+    /// The line on which each subscription, mapping, schedule and role was first declared.
     declared: BTreeMap<(Kind, String), usize>,
     mistakes: Vec<Mistake>,
 }
@@ -57,7 +68,7 @@ pub(super) fn resources(root: &Node) -> Result<Resources, Vec<Mistake>> {
         .as_ref()
         .map(|account| Scope::new(account, &region));
     let queues = reader.table(root.member("queues"), "queues");
-    reader.queues = queues.iter().map(|(name, _)| name.clone()).collect();
+    reader.names.queues = queues.iter().map(|(name, _)| name.clone()).collect();
     for (name, node) in queues {
         if let Err(error) = QueueName::parse(name) {
             reader.report(
@@ -83,6 +94,7 @@ pub(super) fn resources(root: &Node) -> Result<Resources, Vec<Mistake>> {
         resources.mappings.push(mapping);
     }
     resources.roles = reader.roles(root.member("roles"));
+    reader.schedules(root, &mut resources);
     for (name, message) in rules::between_queues(&resources) {
         reader.report(
             root.member("queues")
@@ -200,6 +212,39 @@ impl Reader {
         roles
     }
 
+    /// Reads the schedule groups and the schedules. The topics must have been read.
+    fn schedules(&mut self, root: &Node, resources: &mut Resources) {
+        const RULE: &str = "must consist of 1 to 64 letters, digits and the characters -_.";
+        self.names.topics = resources.topics.keys().cloned().collect();
+        let groups = &mut resources.schedule_groups;
+        for (name, node) in self.table(root.member("schedule-groups"), "schedule-groups") {
+            if !is_valid_name(name) {
+                self.report(
+                    node,
+                    format!("invalid group name `{}`: it {RULE}", excerpt(name)),
+                );
+            }
+            groups.insert(name.clone(), self.settings(Kind::ScheduleGroup, name, node));
+        }
+        for (key, node) in self.table(root.member("schedules"), "schedules") {
+            let ((group, name), shown) = (split_name(key), excerpt(key));
+            if !is_valid_name(name) {
+                self.report(node, format!("invalid schedule name `{shown}`: it {RULE}"));
+            } else if group != DEFAULT_GROUP && !groups.contains_key(group) {
+                let hint = suggestion(group, groups.keys().map(String::as_str));
+                self.report(
+                    node,
+                    format!("schedule {shown}: its group is not declared in schedule-groups{hint}"),
+                );
+            }
+            let name = join_name(group, name);
+            self.check_unique(Kind::Schedule, &name, "", node);
+            resources
+                .schedules
+                .insert(name, self.settings(Kind::Schedule, key, node));
+        }
+    }
+
     /// Reports a resource that is declared twice. `url` distinguishes subscriptions of the same name.
     fn check_unique(&mut self, kind: Kind, name: &str, url: &str, node: &Node) {
         // After a mistake, the name may be incomplete.
@@ -220,9 +265,9 @@ impl Reader {
     /// Reads the settings of a resource. For a subscription, `name` is the name of its topic.
     fn settings(&mut self, kind: Kind, name: &str, node: &Node) -> Settings {
         let subject = match kind {
-            Kind::Queue | Kind::Topic | Kind::Role => format!("{kind} {}", excerpt(name)),
             Kind::Subscription => format!("subscription of topic {}", excerpt(name)),
             Kind::Mapping => kind.to_string(),
+            _ => format!("{kind} {}", excerpt(name)),
         };
         let (mut settings, before) = (Settings::default(), self.mistakes.len());
         for (key, member) in self.table(Some(node), &subject) {
@@ -262,10 +307,13 @@ impl Reader {
             )),
             Some(field) => Ok((
                 field.key,
-                values::read(kind, field, node.to_value(), &self.queues)?,
+                values::read(kind, field, node.to_value(), &self.names)?,
             )),
             None if is_about_type && matches!(kind, Kind::Queue | Kind::Topic) => Err(format!(
                 "unknown key `{key}`; a {kind} is FIFO if its name ends in .fifo, and TOML needs quotes around such a name, as in [{kind}s.\"{stem}.fifo\"]"
+            )),
+            None if key == "group" && kind == Kind::Schedule => Err(format!(
+                "unknown key `group`; the group is part of the name, as in [schedules.\"GROUP/{stem}\"]"
             )),
             None if TOP_LEVEL_KEYS.contains(&key) && key != "queues" => Err(format!(
                 "`{key}` belongs at the top level; in TOML, put it before the first table"

@@ -2,10 +2,12 @@
 //! resources that come earlier have been applied.
 
 use serde_json::Value;
+use squorum_schedules::TimetableError;
 use squorum_topics::FilterPolicy;
 use squorum_types::limits;
 
 use super::values::with_examples;
+use crate::model::schedule::{TARGET_KEYS, is_one_time, timetable};
 use crate::model::{ENDPOINT_KEYS, Kind, Resources, Settings, control, is_empty, is_fifo};
 use crate::plan;
 use crate::policy::one_or_more;
@@ -19,7 +21,7 @@ pub(super) fn check(
     kind: Kind,
     name: &str,
     settings: &Settings,
-) -> Result<(), (&'static str, &'static str)> {
+) -> Result<(), (&'static str, String)> {
     let rules = match kind {
         Kind::Queue => queue(name, settings),
         Kind::Topic => vec![(
@@ -30,9 +32,72 @@ pub(super) fn check(
         Kind::Subscription => subscription(name, settings),
         Kind::Mapping => mapping(settings),
         Kind::Role => role(settings),
+        Kind::ScheduleGroup => Vec::new(),
+        Kind::Schedule => schedule(settings),
     };
     let broken = rules.into_iter().find(|(is_broken, ..)| *is_broken);
-    broken.map_or(Ok(()), |(_, key, message)| Err((key, message)))
+    match broken {
+        Some((_, key, message)) => Err((key, message.to_owned())),
+        None if kind == Kind::Schedule => check_timetable(settings),
+        None => Ok(()),
+    }
+}
+
+fn check_timetable(schedule: &Settings) -> Result<(), (&'static str, String)> {
+    match timetable(schedule) {
+        Ok(_) => Ok(()),
+        Err(error @ TimetableError::Expression { .. }) => Err(("expression", error.to_string())),
+        Err(error @ TimetableError::Zone(_)) => Err(("time-zone", error.to_string())),
+        Err(TimetableError::StartNotBeforeEnd) => Err((
+            "start-date",
+            "start-date must be before end-date".to_owned(),
+        )),
+    }
+}
+
+fn schedule(it: &Settings) -> Vec<Rule> {
+    const GROUP_ID: &str = "message-group-id";
+    let targets = TARGET_KEYS.iter().filter(|key| it.has(key)).count();
+    let has_group_id = !it.text(GROUP_ID).is_empty();
+    vec![
+        (!it.has("expression"), "", "expression is required"),
+        (
+            is_one_time(it.text("expression")),
+            "expression",
+            "at() is not allowed, because applying the file again could repeat a run that has happened; \
+             use rate() or cron(), or run `squorum schedule create --at`",
+        ),
+        (
+            targets != 1,
+            "",
+            "exactly one of queue, topic and universal-target is required",
+        ),
+        (
+            is_fifo(it.text("topic")),
+            "topic",
+            "a schedule cannot publish to a FIFO topic; send to a FIFO queue instead",
+        ),
+        (
+            is_fifo(it.text("queue")) && !has_group_id,
+            "queue",
+            "a FIFO queue requires message-group-id",
+        ),
+        (
+            has_group_id && !it.has("queue"),
+            GROUP_ID,
+            "message-group-id requires queue",
+        ),
+        (
+            it.has("universal-target") && it.text("input").is_empty(),
+            "universal-target",
+            "universal-target requires input",
+        ),
+        (
+            is_fifo(it.text("dead-letter-queue")),
+            "dead-letter-queue",
+            "the dead-letter queue of a schedule must be a standard queue",
+        ),
+    ]
 }
 
 fn queue(name: &str, it: &Settings) -> Vec<Rule> {

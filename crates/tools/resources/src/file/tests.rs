@@ -122,13 +122,39 @@ fn settings_that_an_endpoint_would_reject_are_found_first() {
 }
 
 #[test]
+fn a_schedule_that_an_endpoint_would_reject_is_a_mistake() {
+    let check = |name: &str, expression: &str, rest: &str, line, part| {
+        let header = format!("[queues.a]\n[topics.t]\n[schedules.'{name}']");
+        assert_mistake(
+            &format!("{header}\nexpression = '{expression}'\n{rest}"),
+            line,
+            part,
+        );
+    };
+    let (daily, queue) = ("rate(1 day)", "queue = 'a'");
+    check("s", "at(2030-01-01T00:00:00)", queue, 4, "at() is not");
+    check("s", "cron(0 3 * * *)", queue, 4, "six fields");
+    check("s s", daily, queue, 3, "invalid schedule name");
+    check("g/s", daily, queue, 3, "group is not declared");
+    check("s", daily, "", 3, "exactly one of");
+    check("s", daily, "queue = 'a'\ntopic = 't'", 3, "exactly one of");
+    check("s", daily, "topic = 'a'", 5, "topic `a` is not declared");
+    check("s", daily, "queue = 'a'\ntime-zone = 'Mars'", 6, "Mars");
+    check("s", daily, "queue = 'a'\nend-date = '2030'", 6, "offset");
+    check("s", daily, "queue = 'a'\nrole = ''", 6, "name or ARN");
+    check("s", daily, "queue = 'a'\ngroup = 'g'", 6, "GROUP/s");
+}
+
+#[test]
 fn both_formats_preserve_unusual_text() {
     let text = "'''\"\\\n\r\u{7f}\u{1b}\u{202e}\u{feff}\u{fffd}é😀";
     let file = json!({"account": "111111111111", "region": "eu-west-1", "queues": {"a.fifo": {"tags": {"a b": "é"}}}, "topics": {"t": {
         "display-name": text,
         "data-protection-policy": {"Name": text.repeat(9)},
         "subscriptions": [{"url": "http://host", "filter-policy": {text: [text, null, 1.5]}}],
-    }}, "mappings": [{"queue": "a.fifo", "function": "f", "filters": [{"body": [text]}]}]});
+    }}, "mappings": [{"queue": "a.fifo", "function": "f", "filters": [{"body": [text]}]}],
+    "schedule-groups": {"a.b": {}},
+    "schedules": {"a.b/c": {"expression": "rate(1 day)", "topic": "t", "input": text}}});
     let resources = read::resources(&json::parse(&file.to_string()).unwrap()).unwrap();
     let nothing = Resources::default();
     assert_eq!(

@@ -7,22 +7,31 @@ use serde_json::{Map, Value};
 use squorum_aws::documents;
 use squorum_functions::{EventFilter, FunctionArn};
 use squorum_policy::{Policy, PolicyKind};
-use squorum_topics::FilterPolicy;
+use squorum_schedules::format_utc;
+use squorum_topics::{FilterPolicy, TopicArn};
 use squorum_types::controls::{Control, OFF, PREFIX};
 use squorum_types::duration::parse_seconds;
 use squorum_types::{AccountId, QueueArn, Region, limits};
 
 use super::json;
 use super::nearest::{excerpt, suggestion};
+use crate::model::schedule::parse_time;
 use crate::model::{Document, Field, Kind, Type, control, is_empty};
 use crate::scope::{ACCOUNT, REGION, Scope, is_scoped};
+
+/// The names of the resources that a file declares, and to which its settings can therefore refer.
+#[derive(Default)]
+pub(super) struct Names {
+    pub(super) queues: BTreeSet<String>,
+    pub(super) topics: BTreeSet<String>,
+}
 
 /// Returns the value for the model, or a description of the problem that starts with the key.
 pub(super) fn read(
     owner: Kind,
     field: &Field,
     value: Value,
-    queues: &BTreeSet<String>,
+    names: &Names,
 ) -> Result<Value, String> {
     let key = field.key;
     let expected = |what: &str| Err(format!("{key} must be {what}, but is {}", describe(&value)));
@@ -43,22 +52,11 @@ pub(super) fn read(
             range.end()
         )),
         (Type::Seconds(range), _) => seconds(key, &value, range),
-        (Type::Choice(choices), Value::String(text)) if choices.contains(&text.as_str()) => {
-            Ok(value)
-        }
-        (Type::Choice(choices), _) => {
-            let hint = value
-                .as_str()
-                .map(|text| suggestion(text, choices.iter().copied()));
-            expected(&format!("one of {}", choices.join(", ")))
-                .map_err(|problem| problem + &hint.unwrap_or_default())
-        }
+        (Type::Choice(choices), _) => choice(key, &value, choices),
         (Type::Text(limit), Value::String(text)) if text.chars().count() <= *limit => Ok(value),
         (Type::Text(limit), _) => expected(&format!("a string of at most {limit} characters")),
-        (Type::Role, Value::String(text)) if text.is_empty() || text.starts_with("arn:") => {
-            Ok(value)
-        }
-        (Type::Role, _) => expected("the ARN of a role"),
+        (Type::Role | Type::RoleName, _) => role(field, &value).or_else(expected),
+        (Type::Time, _) => time(&value).or_else(expected),
         (Type::Url, Value::String(text)) if is_url(text) => Ok(value),
         // The value is not shown, because it may contain a password.
         (Type::Url, _) => Err(format!(
@@ -74,10 +72,13 @@ pub(super) fn read(
         (Type::Queue, Value::String(text)) if text.is_empty() && key == "dead-letter-queue" => {
             Ok(value)
         }
-        (Type::Queue, _) => within(queue(&value, queues)),
-        (Type::Queues, Value::Array(all)) if all.len() <= limits::REDRIVE_SOURCES_MAX => {
-            within(all.iter().map(|it| queue(it, queues)).collect())
-        }
+        (Type::Queue, _) => within(reference(Kind::Queue, &value, &names.queues)),
+        (Type::Topic, _) => within(reference(Kind::Topic, &value, &names.topics)),
+        (Type::Queues, Value::Array(all)) if all.len() <= limits::REDRIVE_SOURCES_MAX => within(
+            all.iter()
+                .map(|it| reference(Kind::Queue, it, &names.queues))
+                .collect(),
+        ),
         (Type::Queues, _) => expected("a list of at most 10 queues"),
         (Type::Document(kind), _) => {
             within(document(&value).and_then(|it| check_document(owner, *kind, it)))
@@ -91,6 +92,39 @@ pub(super) fn read(
         }
         (Type::Tags, _) => expected("a table of at most 50 tags"),
         (Type::Control(control), _) => control_value(*control, &value),
+    }
+}
+
+fn choice(key: &str, value: &Value, choices: &[&str]) -> Result<Value, String> {
+    let hint = match value.as_str() {
+        Some(text) if choices.contains(&text) => return Ok(value.clone()),
+        Some(text) => suggestion(text, choices.iter().copied()),
+        None => String::new(),
+    };
+    let (choices, given) = (choices.join(", "), describe(value));
+    Err(format!(
+        "{key} must be one of {choices}, but is {given}{hint}"
+    ))
+}
+
+/// Checks a role. The error describes what is expected.
+fn role(field: &Field, value: &Value) -> Result<Value, &'static str> {
+    let is_allowed = |it: char| it.is_ascii_alphanumeric() || "_+=,.@-/".contains(it);
+    match (&field.value, value.as_str()) {
+        (_, Some(text)) if text.starts_with("arn:") => Ok(value.clone()),
+        (Type::Role, Some("")) => Ok(value.clone()),
+        (Type::Role, _) => Err("the ARN of a role"),
+        (_, Some(name)) if !name.is_empty() && name.chars().all(is_allowed) => Ok(value.clone()),
+        _ => Err("the name or ARN of a role"),
+    }
+}
+
+/// Converts a time to UTC. The error describes what is expected.
+fn time(value: &Value) -> Result<Value, &'static str> {
+    match value.as_str().and_then(parse_time) {
+        Some(at_ms) => Ok(format_utc(at_ms).into()),
+        None if *value == "" => Ok(value.clone()),
+        None => Err("a time with an offset, such as \"2027-01-31T18:00:00Z\""),
     }
 }
 
@@ -162,27 +196,33 @@ fn is_url(text: &str) -> bool {
     rest.is_some_and(|rest| !rest.is_empty() && !rest.contains(char::is_whitespace))
 }
 
-fn queue(value: &Value, queues: &BTreeSet<String>) -> Result<Value, String> {
+/// Checks the name or ARN of a queue or topic.
+fn reference(kind: Kind, value: &Value, declared: &BTreeSet<String>) -> Result<Value, String> {
     let Value::String(name) = value else {
         return Err(format!(
-            "expected the name of a queue, but found {}",
+            "expected the name of a {kind}, but found {}",
             describe(value)
         ));
     };
     if name.starts_with("arn:") {
-        QueueArn::parse(&with_examples(name))
-            .ok_or_else(|| format!("`{}` is not the ARN of a queue", excerpt(name)))?;
+        let (service, is_valid) = match kind {
+            Kind::Topic => ("sns", TopicArn::parse(&with_examples(name)).is_some()),
+            _ => ("sqs", QueueArn::parse(&with_examples(name)).is_some()),
+        };
+        if !is_valid {
+            return Err(format!("`{}` is not the ARN of a {kind}", excerpt(name)));
+        }
         let own = name
-            .strip_prefix(&Scope::unknown().arn("sqs", ""))
-            .filter(|name| queues.contains(*name));
+            .strip_prefix(&Scope::unknown().arn(service, ""))
+            .filter(|name| declared.contains(*name));
         return Ok(own.unwrap_or(name).into());
     }
-    if queues.contains(name) {
+    if declared.contains(name) {
         return Ok(value.clone());
     }
-    let hint = suggestion(name, queues.iter().map(String::as_str));
+    let hint = suggestion(name, declared.iter().map(String::as_str));
     Err(format!(
-        "the queue `{}` is not declared in this file{hint}",
+        "the {kind} `{}` is not declared in this file{hint}",
         excerpt(name)
     ))
 }

@@ -18,6 +18,8 @@ pub fn to_json(resources: &Resources) -> String {
         ("topics", topics.collect()),
         ("mappings", json!(resources.mappings)),
         ("roles", json!(resources.roles)),
+        ("schedule-groups", json!(resources.schedule_groups)),
+        ("schedules", json!(resources.schedules)),
     ];
     file.extend(
         sections
@@ -61,8 +63,14 @@ pub fn to_toml(resources: &Resources) -> String {
             .iter()
             .map(|it| table("[[mappings]]", Kind::Mapping, it)),
     );
-    for (name, role) in &resources.roles {
-        sections.push(table(&format!("[roles.{}]", key(name)), Kind::Role, role));
+    for (kind, all) in [
+        (Kind::Role, &resources.roles),
+        (Kind::ScheduleGroup, &resources.schedule_groups),
+        (Kind::Schedule, &resources.schedules),
+    ] {
+        for (name, settings) in all {
+            sections.push(table(&format!("[{kind}s.{}]", key(name)), kind, settings));
+        }
     }
     sections.retain(|section| !section.is_empty());
     if sections.is_empty() {

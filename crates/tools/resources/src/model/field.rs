@@ -30,12 +30,18 @@ pub enum Type {
     Choice(&'static [&'static str]),
     /// The ARN of a role.
     Role,
+    /// The name or ARN of a role, which need not be declared.
+    RoleName,
     /// The name of a declared queue, or the ARN of any queue.
     Queue,
     Queues,
+    /// The name of a declared topic, or the ARN of any topic.
+    Topic,
     /// The name or ARN of a function.
     Function,
     Url,
+    /// An RFC 3339 time, which the model holds in UTC and in whole seconds.
+    Time,
     Document(Document),
     /// A list of event filter patterns.
     Patterns,

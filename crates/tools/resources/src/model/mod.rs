@@ -1,4 +1,4 @@
-//! The definitions of queues, topics, subscriptions, event source mappings and roles.
+//! The definitions of queues, topics, subscriptions, event source mappings, schedules and roles.
 //!
 //! Each kind of resource has one table of [`Field`]s. Parsing, the JSON Schema, exporting and
 //! comparing all follow these tables, so a new attribute needs only a new row.
@@ -8,6 +8,7 @@ mod field;
 mod mapping;
 mod queue;
 mod role;
+pub(crate) mod schedule;
 mod topic;
 
 use std::collections::BTreeMap;
@@ -34,6 +35,9 @@ pub struct Resources {
     pub topics: BTreeMap<String, Topic>,
     pub mappings: Vec<Settings>,
     pub roles: BTreeMap<String, Settings>,
+    pub schedule_groups: BTreeMap<String, Settings>,
+    /// The recurring schedules, indexed by `GROUP/NAME`, or by `NAME` in the default group.
+    pub schedules: BTreeMap<String, Settings>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -85,13 +89,15 @@ impl Settings {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(rename_all = "kebab-case")]
 pub enum Kind {
     Queue,
     Topic,
     Subscription,
     Mapping,
     Role,
+    ScheduleGroup,
+    Schedule,
 }
 
 impl Kind {
@@ -102,6 +108,8 @@ impl Kind {
             Kind::Subscription => topic::SUBSCRIPTION_FIELDS,
             Kind::Mapping => mapping::FIELDS,
             Kind::Role => role::FIELDS,
+            Kind::ScheduleGroup => schedule::GROUP_FIELDS,
+            Kind::Schedule => schedule::FIELDS,
         }
     }
 
@@ -118,6 +126,8 @@ impl fmt::Display for Kind {
             Kind::Subscription => "subscription",
             Kind::Mapping => "mapping",
             Kind::Role => "role",
+            Kind::ScheduleGroup => "schedule-group",
+            Kind::Schedule => "schedule",
         })
     }
 }

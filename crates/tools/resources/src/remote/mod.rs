@@ -5,6 +5,7 @@ pub(crate) mod mappings;
 mod queue_tags;
 pub(crate) mod queues;
 pub(crate) mod roles;
+pub(crate) mod schedules;
 pub(crate) mod subscriptions;
 pub(crate) mod topics;
 
@@ -21,7 +22,7 @@ const CONCURRENT_READS: usize = 8;
 /// A resource that exists at an endpoint.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Existing {
-    /// The queue URL, topic ARN, subscription ARN, mapping UUID or role name that requests use.
+    /// The queue URL, topic ARN, subscription ARN, mapping UUID or other name that requests use.
     pub(crate) id: String,
     pub(crate) arn: String,
     pub(crate) settings: Settings,
