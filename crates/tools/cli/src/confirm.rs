@@ -65,8 +65,8 @@ fn is_typed(expected: &str, effect: &str, warning: &str) -> Result<bool, Request
 /// Lets the commands that never ask for confirmation accept `--yes`, so that a script need not know
 /// which ones ask.
 pub fn accept_yes(root: clap::Command) -> clap::Command {
-    const GROUPS: [&str; 8] = [
-        "backup", "cluster", "keys", "message", "node", "queue", "topic", "user",
+    const GROUPS: [&str; 9] = [
+        "backup", "cluster", "keys", "message", "node", "queue", "schedule", "topic", "user",
     ];
     let accept = |command: clap::Command| {
         let is_yes = |argument: &Arg| argument.get_long() == Some("yes");

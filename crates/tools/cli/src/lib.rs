@@ -29,6 +29,7 @@ mod queue;
 mod quorum;
 mod reference;
 mod resource;
+mod schedule;
 mod scrub;
 mod secure;
 mod shard;
@@ -71,6 +72,8 @@ pub enum Command {
     Message(message::MessageArguments),
     /// Create and inspect topics, subscribe to them and publish messages
     Topic(topic::TopicArguments),
+    /// Create, inspect and delete schedules, which send messages at set times
+    Schedule(schedule::ScheduleArguments),
     /// Enable authentication and create the root access keys
     Secure(secure::SecureArguments),
     /// Manage users and their access keys
@@ -99,6 +102,7 @@ impl Command {
             Command::Queue(arguments) => queue::run(arguments),
             Command::Message(arguments) => message::run(arguments),
             Command::Topic(arguments) => topic::run(arguments),
+            Command::Schedule(arguments) => schedule::run(arguments),
             Command::Secure(arguments) => secure::run(arguments),
             Command::User(arguments) => user::run(arguments),
             Command::Keys(arguments) => keys::run(arguments),

@@ -27,7 +27,7 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 use squorum_client::output::{OutputArguments, print_result};
 
-pub(crate) use self::duration::duration;
+pub(crate) use self::duration::{duration, now};
 use self::list::ListArguments;
 pub(crate) use self::list::uncounted_shards;
 use self::peek::PeekArguments;

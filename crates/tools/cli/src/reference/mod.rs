@@ -101,7 +101,11 @@ pub(crate) struct ScopeArguments {
 impl ScopeArguments {
     /// Parses `text`, and adds the account and region from the flags.
     pub(crate) fn parse(&self, kind: Kind, text: &str) -> Result<Reference, RequestError> {
-        let mut reference = Reference::parse(kind, text).map_err(RequestError::other)?;
+        self.add_to(Reference::parse(kind, text).map_err(RequestError::other)?)
+    }
+
+    /// Adds the account and region from the flags.
+    pub(crate) fn add_to(&self, mut reference: Reference) -> Result<Reference, RequestError> {
         if let Some(flag) = &self.account {
             let account = AccountId::parse(flag).ok_or("must consist of 12 digits");
             merge(&mut reference.account, account, "account", flag)?;
@@ -168,7 +172,12 @@ impl Resource {
 }
 
 /// Fills in the parts that a reference leaves out.
-fn complete(kind: Kind, reference: Reference, account: AccountId, region: Region) -> Resource {
+pub(crate) fn complete(
+    kind: Kind,
+    reference: Reference,
+    account: AccountId,
+    region: Region,
+) -> Resource {
     Resource {
         kind,
         account: reference.account.unwrap_or(account),

@@ -1,4 +1,4 @@
-//! A queue or topic whose account and region are known.
+//! A queue, topic or schedule whose account and region are known.
 
 pub(crate) mod defaults;
 

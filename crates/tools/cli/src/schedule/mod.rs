@@ -1,0 +1,147 @@
+//! `squorum schedule`: manages schedules and explains what happened to their runs.
+
+mod create;
+mod inspect;
+mod timing;
+
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand};
+use hyper::Method;
+use serde_json::{Value, json};
+use squorum_client::RequestError;
+use squorum_client::aws::client_token;
+use squorum_client::output::{Output, OutputArguments, print_result};
+use squorum_client::reference::{Kind, Reference};
+use squorum_schedules::{DEFAULT_GROUP, GroupArn, ScheduleArn};
+use squorum_types::AccountId;
+
+use crate::confirm::ConfirmArguments;
+use crate::connection::Connection;
+use crate::quorum;
+use crate::reference::ScopeArguments;
+use crate::resource::{Resource, defaults};
+
+#[derive(Debug, Args)]
+pub struct ScheduleArguments {
+    #[command(flatten)]
+    connection: Connection,
+
+    #[command(flatten)]
+    format: OutputArguments,
+
+    #[command(subcommand)]
+    command: ScheduleCommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum ScheduleCommand {
+    /// List schedules with their next run and last outcome
+    List(inspect::ListArguments),
+    /// Show a schedule's definition, its next runs and the outcome of its last run
+    Show(NameArguments),
+    /// Create a schedule that sends a message once or repeatedly
+    ///
+    /// The command fails if the schedule already exists. To change a recurring schedule, declare it
+    /// in a resources file and run `squorum apply`.
+    Create(Box<create::CreateArguments>),
+    /// Delete a schedule
+    ///
+    /// No further run starts after the command has succeeded. Without --yes, the command asks for
+    /// the name of the schedule.
+    Delete(DeleteArguments),
+}
+
+#[derive(Debug, Args)]
+struct NameArguments {
+    /// Name or ARN of the schedule, or GROUP/NAME
+    schedule: String,
+
+    /// Schedule group, unless the name includes it [default: default]
+    #[arg(long, value_name = "NAME")]
+    group: Option<String>,
+
+    #[command(flatten)]
+    scope: ScopeArguments,
+}
+
+#[derive(Debug, Args)]
+struct DeleteArguments {
+    #[command(flatten)]
+    name: NameArguments,
+
+    #[command(flatten)]
+    confirm: ConfirmArguments,
+}
+
+pub(crate) fn run(arguments: &ScheduleArguments) -> ExitCode {
+    let (connection, output) = (&arguments.connection, arguments.format.output);
+    let result = match &arguments.command {
+        ScheduleCommand::List(arguments) => inspect::list(&connection.admin, arguments, output),
+        ScheduleCommand::Show(arguments) => inspect::show(&connection.admin, arguments, output),
+        ScheduleCommand::Create(arguments) => create::run(connection, arguments, output),
+        ScheduleCommand::Delete(arguments) => delete(connection, arguments, output),
+    };
+    print_result(result.map_err(|error| quorum::explain(connection, error)))
+}
+
+impl NameArguments {
+    /// Returns the schedule's ARN, and the resource under which commands display it.
+    fn resolve(&self, own_account: AccountId) -> Result<(ScheduleArn, Resource), RequestError> {
+        let reference = Reference::parse_pattern(Kind::Schedule, &self.schedule);
+        let reference = self.scope.add_to(reference.map_err(RequestError::other)?)?;
+        let (group, name) = match (reference.name.split_once('/'), self.group.as_deref()) {
+            (Some((named, _)), Some(flag)) if named != flag => {
+                return Err(RequestError::Other(format!(
+                    "--group is {flag:?}, but the name specifies the group {named:?}; remove --group"
+                )));
+            }
+            (Some(parts), _) => parts,
+            (None, flag) => (flag.unwrap_or(DEFAULT_GROUP), reference.name.as_str()),
+        };
+        let resource = Resource {
+            kind: Kind::Schedule,
+            account: reference.account.unwrap_or(own_account),
+            region: reference.region.unwrap_or_else(defaults::region),
+            name: short_name(group, name),
+        };
+        let group = GroupArn::new(resource.region.clone(), resource.account.clone(), group);
+        match group.and_then(|it| it.schedule(name)) {
+            Some(arn) => Ok((arn, resource)),
+            None => Err(RequestError::Other(format!(
+                "{:?} is not a valid schedule name; the names of a schedule and of its group have \
+                 1 to 64 letters, digits, hyphens, underscores and periods",
+                resource.name
+            ))),
+        }
+    }
+}
+
+/// Returns `GROUP/NAME`, or only the name of a schedule in the default group.
+fn short_name(group: &str, name: &str) -> String {
+    match group {
+        DEFAULT_GROUP => name.to_owned(),
+        _ => format!("{group}/{name}"),
+    }
+}
+
+fn delete(
+    connection: &Connection,
+    arguments: &DeleteArguments,
+    output: Output,
+) -> Result<String, RequestError> {
+    let (arn, schedule) = arguments.name.resolve(connection.own_account()?)?;
+    let effect = || Ok(format!("delete the schedule {schedule}"));
+    arguments.confirm.ask(&schedule, effect)?;
+    let (name, group, token) = (arn.name(), arn.group.name(), client_token());
+    let path = format!("/schedules/{name}?groupName={group}&clientToken={token}");
+    let deleted = connection.call(&schedule, "DeleteSchedule", async |client| {
+        client.scheduler(Method::DELETE, &path, &Value::Null).await
+    });
+    deleted.map_err(|error| match error.has_code("ResourceNotFoundException") {
+        true => schedule.missing(None),
+        false => error,
+    })?;
+    let result = json!({"ScheduleArn": arn.to_string()});
+    output.choose(&result, || format!("Deleted the schedule {schedule}."))
+}
