@@ -24,7 +24,7 @@ export function Outcome({ schedule: { last_outcome, last_run_at_ms } }: { schedu
   return (
     <>
       <Badge tone={OUTCOME_TONES[last_outcome]}>{last_outcome.replace("_", "-")}</Badge>{" "}
-      <small>
+      <small class="below">
         <Moment ms={last_run_at_ms} />
       </small>
     </>
@@ -56,6 +56,7 @@ function factsOf(schedule: ScheduleDetails): Fact[] {
     ["Role", schedule.role],
     ["Retry policy", `Up to ${retries} within ${duration(schedule.age_max_seconds)}`],
     ["Dead-letter queue", dead_letter_queue && <ArnLink key="dead-letters" arn={dead_letter_queue} />],
+    ["Input", schedule.input != null && <Code key="input" label="Input" text={schedule.input} />],
   ];
 }
 
@@ -77,7 +78,6 @@ export function ScheduleDialog({ schedule }: { schedule: ScheduleSummary }) {
               <Notice tone="critical">The last run failed. {reason(data.last_run.failure)}</Notice>
             )}
             <Facts items={factsOf(data)} />
-            {data.input != null && <Code label="Input" text={data.input} />}
           </div>
           <div class="dialog-footer">
             <Button onClick={closeDialog}>Close</Button>

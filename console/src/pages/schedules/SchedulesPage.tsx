@@ -31,7 +31,6 @@ async function loadPage({ account, region, group, prefix, after }: Params, signa
 const COLUMNS: Column<ScheduleSummary>[] = [
   {
     title: "Schedule",
-    class: "lead",
     cell: (schedule) => (
       <button
         type="button"
@@ -43,13 +42,13 @@ const COLUMNS: Column<ScheduleSummary>[] = [
       </button>
     ),
   },
-  { title: "Group", class: "wide", cell: ({ group }) => group },
+  { title: "Group", class: "group wide", cell: ({ group }) => group },
   {
     title: "Expression",
     class: "wide",
     cell: ({ expression, time_zone }) => (
       <>
-        <Text value={expression} /> <small>{time_zone}</small>
+        <Text value={expression} /> <small class="below">{time_zone}</small>
       </>
     ),
   },
