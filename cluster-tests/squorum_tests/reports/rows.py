@@ -200,6 +200,23 @@ SECTIONS = (
         ),
     ),
     Section(
+        "Schedules",
+        (
+            total("Schedules", "schedules"),
+            total("Runs", "runs"),
+            KILLS,
+            highest("Lateness, 99th percentile", "p99_seconds"),
+            highest("Greatest lateness", "max_seconds"),
+            highest("Added memory", "added_mib", "{:.0f} MiB"),
+        ),
+        (
+            Row("Half deleted", "schedules-campaigns-runs-happen-exactly-once-through-kills"),
+            Row("Idle cluster", "schedules-campaigns-lateness-when-idle"),
+            Row("Leaders killed", "schedules-campaigns-lateness-when-a-leader-is-killed"),
+            Row("One large group", "schedules-campaigns-a-million-in-one-group"),
+        ),
+    ),
+    Section(
         "Crash while a function is called",
         (
             total("Messages per queue", "messages_per_queue"),

@@ -42,7 +42,8 @@ COMMON = [
     ("timeouts-and-retries", "boto3", None),
     ("timeouts-and-retries", "AWS CLI", "awscli"),
     ("timeouts-and-retries", "AWS SDK for JavaScript", None),
-    ("scheduled-messages", "Scheduling a message", None),
+    ("schedules", "A reminder that is canceled", None),
+    ("schedules", "Scheduling a message", None),
 ]
 OPTIONAL = [
     ("clients", "AWS SDK for Go", None),

@@ -251,7 +251,7 @@ def test_invalid_settings_are_rejected(group):
         *((it, "") for it in without_text),
         ({"ScheduleExpressionTimezone": "Europe/Atlantis"}, "Invalid timezone"),
         (daily | {"StartDate": end, "EndDate": start}, "must come before the EndDate"),
-        ({"expression": "cron(0 0 1 1 ? 2001)"}, "would never run"),
+        ({"expression": "cron(0 0 1 1 ? 2001)"}, "will never schedule an invocation"),
         ({"target": queue_arn("jobs.fifo")}, "MessageGroupId"),
         ({"DeadLetterConfig": {"Arn": queue_arn("dead.fifo")}}, "standard queue"),
         *(({"target": it, "Input": "{}"}, "Input is not valid") for it in (SEND_MESSAGE, PUBLISH)),

@@ -10,6 +10,7 @@ import pytest
 from squorum_tests.nodes.cluster import NODES, Cluster
 from squorum_tests.nodes.leaders import settled
 from squorum_tests.reports.figures import Figures
+from squorum_tests.reports.runs import percentile
 from squorum_tests.size import seed
 from squorum_tests.sqs.queue import Queue, queue_on
 from squorum_tests.sqs.schedule import Group, assert_no_run, at, scheduler_at
@@ -24,8 +25,6 @@ MIB = 1 << 20
 MISSING_SECONDS, SURPLUS_SECONDS = 120, 10
 CACHES_MIB = {"memtable-mib": 32, "block-cache-mib": 16, "log-tail-mib": 16}
 METADATA_QUOTA = "max-metadata-mib-per-account"
-
-note = Figures().note
 
 
 def sleep_until(seconds: float) -> None:
@@ -42,7 +41,7 @@ def create_all(cluster: Cluster, groups: dict[str, str], jobs: Queue, due: dict[
     """`groups` has the group of each schedule."""
     target, began = jobs.arn, time.time()
     call_all(cluster.nodes, (creation(groups[it], it, target, due[it]) for it in due))
-    note(created=len(due), creations_per_second=round(len(due) / (time.time() - began)))
+    print(f"created {len(due)} schedules in {time.time() - began:.1f} s")
     assert time.time() < min(due.values()), "the schedules were not created before the first run"
 
 
@@ -53,15 +52,11 @@ def in_groups(cluster: Cluster, names: dict[str, int], count: int) -> dict[str, 
     return {name: groups[number % count] for number, name in enumerate(names)}
 
 
-def lateness_of(arrivals: Arrivals, due: dict[str, int]) -> list[float]:
+def lateness_of(figures: Figures, arrivals: Arrivals, due: dict[str, int]) -> list[float]:
     lateness = arrivals.lateness(due)
-    shares = {"median": 0.5, "p99": 0.99, "max": 1.0}
-    note(lateness_seconds={name: round(quantile(lateness, it), 3) for name, it in shares.items()})
+    figures.note(runs=len(due), p99_seconds=round(percentile(lateness, 99), 3))
+    figures.note(max_seconds=round(lateness[-1], 3))
     return lateness
-
-
-def quantile(ordered: list[float], share: float) -> float:
-    return ordered[math.ceil(len(ordered) * share) - 1]
 
 
 def leader_of(cluster: Cluster, shard: str) -> int:
@@ -79,9 +74,9 @@ def interrupt(cluster: Cluster, index: int, seconds: float) -> None:
     cluster.start_node(index)
 
 
-def test_each_remaining_schedule_runs_exactly_once_through_node_kills(start_cluster):
+def test_runs_happen_exactly_once_through_kills(start_cluster, figures):
     count, seconds, kills, delete_lead_seconds = 20_000, 120, 10, 20
-    note(seed=(run_seed := seed()))
+    figures.note(seed=(run_seed := seed()))
     chance, cluster = random.Random(run_seed), start_cluster(NODES, shards=NODES)
     jobs = queue_on(cluster.nodes[0], "jobs")
     due = spread("reminder", count, 60, seconds)
@@ -108,26 +103,35 @@ def test_each_remaining_schedule_runs_exactly_once_through_node_kills(start_clus
         "early": arrivals.early(due),
         "arrived_although_deleted": sorted(deleted & arrivals.receipts.keys()),
     }
-    note(kills=kills, remaining=len(remaining), deleted_in_time=len(deleted))
-    note(**{kind: len(names) for kind, names in violations.items()})
-    lateness_of(arrivals, remaining)
+    figures.note(schedules=count, kills=kills, deleted_in_time=len(deleted))
+    figures.note(**{kind: len(names) for kind, names in violations.items()})
+    lateness_of(figures, arrivals, remaining)
     assert {kind: names[:10] for kind, names in violations.items() if names} == {}
     assert len(deleted) >= 0.99 * len(doomed)
     assert scheduler_at(cluster.endpoints[0]).list_schedules()["Schedules"] == []
 
 
-def test_lateness_when_idle_and_when_a_leader_is_killed(start_cluster):
+def balanced_cluster(start_cluster) -> tuple[Cluster, Queue]:
     cluster = start_cluster(NODES, shards=NODES)
     settled(lambda: cluster.is_balanced() or None, "the leaders are not balanced")
-    jobs = queue_on(cluster.nodes[0], "jobs")
+    return cluster, queue_on(cluster.nodes[0], "jobs")
 
+
+def test_lateness_when_idle(start_cluster, figures):
+    cluster, jobs = balanced_cluster(start_cluster)
     due = spread("idle", 600, 10, 60)
     create_all(cluster, in_groups(cluster, due, 1), jobs, due)
     with Arrivals(cluster.nodes, jobs) as idle:
         idle.wait_for(due, max(due.values()) + MISSING_SECONDS)
-    when_idle = lateness_of(idle, due)
+    figures.note(schedules=len(due))
+    lateness = lateness_of(figures, idle, due)
     assert (idle.early(due), idle.repeated()) == ([], [])
+    assert percentile(lateness, 99) <= 1
+    assert lateness[-1] <= 15
 
+
+def test_lateness_when_a_leader_is_killed(start_cluster, figures):
+    cluster, jobs = balanced_cluster(start_cluster)
     # The API does not reveal the group's shard, so the leader of every shard is killed in turn. It
     # stays down for longer than the limit, so that its return cannot be what resumes the runs.
     round_seconds, down_seconds = 40, 20
@@ -138,20 +142,19 @@ def test_lateness_when_idle_and_when_a_leader_is_killed(start_cluster):
         for number in range(NODES):
             sleep_until(start + 2 + number * round_seconds)
             assert time.time() + down_seconds < end, "the runs ended before the last kill"
-            note(killed_node=(leader := leader_of(cluster, f"shard-{number}")))
-            interrupt(cluster, leader, down_seconds)
+            interrupt(cluster, leader_of(cluster, f"shard-{number}"), down_seconds)
             cluster.wait_until_well()
         failover.wait_for(due, end + MISSING_SECONDS)
-    with_kills = lateness_of(failover, due)
+    figures.note(schedules=len(due), kills=NODES)
+    lateness = lateness_of(figures, failover, due)
     assert (failover.early(due), failover.repeated()) == ([], [])
-    assert quantile(when_idle, 0.99) <= 1
-    assert max(when_idle[-1], with_kills[-1]) <= 15
+    assert lateness[-1] <= 15
 
 
 def resident_mib_after_restart(node, group: Group, jobs: Queue) -> float:
     """Measures after a run and a list, in case either of them loads the group into memory."""
     assert node.stop() == 0
-    note(ready_seconds=round(node.start(), 2))
+    node.start()
     group.api = scheduler_at(node.endpoint)
     assert_no_run(group, queue_on(node, jobs.name))
     group.api.list_schedules()
@@ -165,7 +168,7 @@ def metadata_of(node) -> tuple[float, float]:
     return size, node.metric("squorum_group_applied_index", group="meta")
 
 
-def test_a_million_schedules_in_one_group_and_ten_thousand_due_together(make_node):
+def test_a_million_in_one_group(make_node, figures):
     count, together = 1_000_000, 10_000
     settings = {**CACHES_MIB, METADATA_QUOTA: 64}
     node = make_node(arguments=tuple(f"--{name}={value}" for name, value in settings.items()))
@@ -177,13 +180,13 @@ def test_a_million_schedules_in_one_group_and_ten_thousand_due_together(make_nod
 
     cluster, later = Cluster([node]), spread("later", count, 86_400, 365 * 86_400)
     create_all(cluster, dict.fromkeys(later, group.name), queue_on(node, "jobs"), later)
-    note(resident_mib_before_restart=node.resident_bytes() // MIB)
+    figures.note(resident_mib_before_restart=node.resident_bytes() // MIB)
     full_mib = resident_mib_after_restart(node, group, jobs)
     bytes_after, entries_after = metadata_of(node)
     caches_mib = sum(CACHES_MIB.values())
-    note(empty_mib=round(empty_mib), full_mib=round(full_mib), caches_mib=caches_mib)
-    note(metadata_bytes=(bytes_before, bytes_after))
-    note(new_metadata_entries=entries_after - entries_before)
+    figures.note(schedules=count, added_mib=round(full_mib - empty_mib), caches_mib=caches_mib)
+    figures.note(metadata_bytes=(bytes_before, bytes_after))
+    figures.note(new_metadata_entries=entries_after - entries_before)
     for name in list(later)[:: count // 100]:
         assert group.get(name)["ScheduleExpression"] == at(later[name])
 
@@ -191,7 +194,7 @@ def test_a_million_schedules_in_one_group_and_ten_thousand_due_together(make_nod
     create_all(cluster, dict.fromkeys(due, group.name), jobs, due)
     with Arrivals([node], jobs, consumers_per_node=4) as arrivals:
         arrivals.wait_for(due, max(due.values()) + MISSING_SECONDS)
-    lateness = lateness_of(arrivals, due)
+    lateness = lateness_of(figures, arrivals, due)
     assert (arrivals.early(due), arrivals.repeated()) == ([], [])
     assert lateness[-1] <= 30
     assert full_mib - empty_mib <= caches_mib + 100

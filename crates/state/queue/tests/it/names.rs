@@ -149,6 +149,17 @@ fn a_name_has_one_message_whatever_the_state_of_the_old_one() {
 }
 
 #[test]
+fn a_name_whose_message_is_gone_can_be_replaced() {
+    let mut scenario = scenario(|_| ());
+    replace(&mut scenario, command("a", 0, Some(1))).unwrap();
+    let (_, deliveries) = scenario.receive_envelopes(1, 5_000);
+    scenario.delete(deliveries);
+    replace(&mut scenario, command("a", 1, Some(1))).unwrap();
+    assert_eq!(seq_of(&scenario, "a"), Some(2));
+    assert_eq!(messages(&scenario, GROUP), 1);
+}
+
+#[test]
 fn only_the_first_of_two_attempts_at_a_run_publishes() {
     let mut scenario = scenario(|_| ());
     replace(&mut scenario, command("a", 0, Some(1))).unwrap();
