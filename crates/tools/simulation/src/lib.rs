@@ -26,6 +26,7 @@
 //! - `damage`: damaged bodies, logs and tables ([`queues::damage`])
 //! - `distance`: the round trips that a request takes ([`queues::distance`])
 //! - `controls`: the limits, pauses and retry delays of a queue ([`queues::controls`])
+//! - `schedules`: every run of a schedule is enqueued exactly once ([`backups::schedules`])
 //!
 //! `scripts/simulate` runs a campaign for each layer and prints statistics.
 //! A campaign of 100 or more seeds fails if any type of fault was never injected.
@@ -53,6 +54,7 @@ pub mod oracle;
 pub mod queues;
 mod replicas;
 mod report;
+mod runner;
 pub mod threads;
 mod trace;
 pub mod world;

@@ -73,6 +73,8 @@ enum Layer {
     Distance,
     /// The limits, pauses and retry delays of a queue with several partitions
     Controls,
+    /// Schedules through updates, deletes, clock steps and restores
+    Schedules,
     /// The traffic between the nodes of a cluster without clients
     Idle,
 }
@@ -89,6 +91,7 @@ impl Layer {
             Layer::Damage => "damage",
             Layer::Distance => "distance",
             Layer::Controls => "controls",
+            Layer::Schedules => "schedules",
             Layer::Idle => "idle",
         }
     }
@@ -166,6 +169,7 @@ fn run(seed: u64, arguments: &Arguments) -> anyhow::Result<()> {
         Layer::Damage => damage::run(seed, trace),
         Layer::Distance => distance::run(seed, trace),
         Layer::Controls => controls::run(seed, trace),
+        Layer::Schedules => backups::schedules::run(seed, trace),
         Layer::Idle => scale::idle::run(seed, arguments.nodes.unwrap_or(MACHINES_MAX), trace),
     };
     report.violations.extend(threads::violation());

@@ -1,6 +1,6 @@
 //! Runs one of the two clusters, together with its clients and its faults.
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -16,6 +16,7 @@ use super::history::{History, Side};
 use super::plan::{ClusterPlan, Plan, SHARDS};
 use crate::Trace;
 use crate::endpoint::Endpoint;
+use crate::environment::SimClock;
 use crate::machine::Machine;
 use crate::oracle::{Rule, Violation};
 use crate::queues::members;
@@ -25,11 +26,12 @@ use crate::world::{self, Fault, Planned, SimDialer, World, address_of};
 
 /// Maximum time for the cluster to bootstrap and create its queues.
 const BOOTSTRAP_MS_MAX: u64 = 20_000;
-/// Maximum time for the clients to finish and the replicas to converge once the faults are healed.
-const HEALED_MS_MAX: u64 = 60_000;
 
 /// A request that runs in a node's process.
 pub(super) type Call = Box<dyn FnOnce(Arc<ManagedNode>) -> LocalBoxFuture<'static, ()>>;
+
+/// Starts additional tasks in the process of a node that has just started.
+pub(super) type StartHook = Box<dyn Fn(&ManagedNode)>;
 
 /// The state that a cluster's nodes, its clients and the simulation driver share.
 pub(super) struct Cluster {
@@ -38,6 +40,8 @@ pub(super) struct Cluster {
     pub(super) history: Rc<RefCell<History>>,
     pub(super) trace: Trace,
     pub(super) endpoints: Vec<Endpoint<Call>>,
+    pub(super) on_start: OnceCell<StartHook>,
+    pub(super) clocks: RefCell<Vec<SimClock>>,
     /// The machine on which each node has run.
     pub(super) machine_numbers: RefCell<BTreeMap<NodeId, usize>>,
     /// The leaders that the latest backup found.
@@ -71,6 +75,8 @@ impl Cluster {
             history: Rc::clone(history),
             trace: trace.clone(),
             endpoints: names.map(|_| Endpoint::default()).collect(),
+            on_start: OnceCell::new(),
+            clocks: RefCell::default(),
             machine_numbers: RefCell::default(),
             shard_leaders: RefCell::default(),
             requested_faults: RefCell::default(),
@@ -100,6 +106,7 @@ impl Cluster {
         let mut world = World::new(plan.names, random, self.trace.clone(), software, clients);
         for machine in world.machines() {
             machine.clock.start_later(plan.later_ms);
+            self.clocks.borrow_mut().push(machine.clock.clone());
         }
         let mut replicas = Replicas::new((0..=u32::from(SHARDS)).map(GroupId));
         let violation = self.drive(&mut world, &mut replicas, random).err();
@@ -136,6 +143,9 @@ impl Cluster {
             entropy,
         );
         let node = start_process(&machine, process, options, SimDialer::default()).await?;
+        if let Some(on_start) = self.on_start.get() {
+            on_start(&node);
+        }
         let mut calls = self.endpoints[machine.number()].open();
         while let Some(call) = calls.recv().await {
             tokio::task::spawn_local(call(node.clone()));
@@ -189,7 +199,7 @@ impl Cluster {
         }
         world.heal();
         self.is_healed.set(true);
-        while !step(world, end_ms + HEALED_MS_MAX, "finished its work")? {}
+        while !step(world, end_ms + plan.healed_ms_max, "finished its work")? {}
         Ok(())
     }
 

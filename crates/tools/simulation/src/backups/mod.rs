@@ -18,6 +18,7 @@ mod keys;
 mod oracle;
 mod plan;
 mod queues;
+pub mod schedules;
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -46,13 +47,17 @@ pub fn run(seed: u64, trace: Trace) -> Report {
     let mut violations = Vec::from_iter(runs.iter().filter_map(|run| run.violation.clone()));
     violations.extend(oracle::check(&history));
     let mut stats = history.stats();
+    add_stats(&mut stats, &runs);
+    stats.extend(plan.stats());
+    let simulated_ms = runs.iter().map(|run| run.simulated_ms).sum();
+    Report::new(seed, &trace, simulated_ms, violations, stats)
+}
+
+fn add_stats(stats: &mut Vec<(&'static str, u64)>, runs: &[Run]) {
     for (name, count) in runs.iter().flat_map(|run| &run.stats) {
         match stats.iter_mut().find(|(known, _)| known == name) {
             Some((_, total)) => *total += count,
             None => stats.push((name, *count)),
         }
     }
-    stats.extend(plan.stats());
-    let simulated_ms = runs.iter().map(|run| run.simulated_ms).sum();
-    Report::new(seed, &trace, simulated_ms, violations, stats)
 }

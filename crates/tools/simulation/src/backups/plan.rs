@@ -10,7 +10,7 @@ use super::keys::Encryption;
 
 /// Number of shards in both clusters.
 pub(super) const SHARDS: u16 = 3;
-const NAMES: [&str; 5] = ["node1", "node2", "node3", "node4", "node5"];
+pub(super) const NAMES: [&str; 5] = ["node1", "node2", "node3", "node4", "node5"];
 /// The numbers of nodes in the source and in the target. Large clusters are slow to simulate.
 const SIZES: [(usize, usize); 8] = [
     (3, 1),
@@ -25,21 +25,23 @@ const SIZES: [(usize, usize); 8] = [
 const SOURCE_SEGMENT_BYTES: u64 = 128 << 10;
 /// One of the target's log entries can hold several copies of a chunk.
 const TARGET_SEGMENT_BYTES: u64 = 512 << 10;
-const DAY_MS: u64 = 86_400_000;
+pub(super) const DAY_MS: u64 = 86_400_000;
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Plan {
-    source: ClusterPlan,
-    target: ClusterPlan,
+    pub(super) source: ClusterPlan,
+    pub(super) target: ClusterPlan,
     pub(super) encryption: Encryption,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct ClusterPlan {
     pub(super) names: &'static [&'static str],
     /// The offset that is added to the wall clocks at the start.
     pub(super) later_ms: u64,
     pub(super) fault_phase_ms: u64,
+    /// Maximum time for the clients to finish and the replicas to converge once the faults are healed.
+    pub(super) healed_ms_max: u64,
     /// The time within the fault phase after which a node loses its disk.
     pub(super) disk_loss_ms: Option<u64>,
     pub(super) segment_bytes: u64,
@@ -86,6 +88,7 @@ impl ClusterPlan {
             names: &NAMES[..nodes],
             later_ms,
             fault_phase_ms,
+            healed_ms_max: 60_000,
             disk_loss_ms: loses_disk.then(|| random.below(fault_phase_ms)),
             segment_bytes,
             checkpoint: CheckpointOptions {

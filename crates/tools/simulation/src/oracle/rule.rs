@@ -13,7 +13,8 @@ pub enum Rule {
     Duplicated,
     /// A deleted message is never delivered again
     Returned,
-    /// A message is not redelivered before its visibility timeout and its retry delay have expired
+    /// A message is not redelivered before its visibility timeout and its retry delay have expired,
+    /// and a schedule does not run before its time
     Early,
     /// A queue keeps its `max-rate`, `max-in-flight` and `max-messages` across all partitions
     Limit,
@@ -21,6 +22,10 @@ pub enum Rule {
     Paused,
     /// Messages in a FIFO group are numbered and delivered in the order they were sent
     Order,
+    /// A schedule enqueues, fails or skips each of its scheduled times once, and no other time
+    Runs,
+    /// A schedule does not run after it has been deleted, disabled or replaced
+    Cancelled,
     /// A receive does not return an empty response while a message is available
     Hidden,
     /// Only a bounded number of receives overtake the oldest message of a queue

@@ -38,7 +38,7 @@ impl Client {
         sleep(MARGIN).await;
     }
 
-    async fn take_backup(&mut self, pause_max: Duration) -> Option<()> {
+    pub(super) async fn take_backup(&mut self, pause_max: Duration) -> Option<()> {
         self.maybe_inject(12);
         let began = self.history().tick();
         let queues = self.history().queues.len();

@@ -6,6 +6,7 @@ mod receiving;
 mod requests;
 mod restore;
 mod resume;
+pub(super) mod schedules;
 mod sending;
 pub(super) mod source;
 pub(super) mod target;

@@ -151,7 +151,7 @@ async fn consume(mut client: Client, queue: QueueNumber) {
     }
 }
 
-async fn are_empty(client: &mut Client, queues: usize) -> bool {
+pub(super) async fn are_empty(client: &mut Client, queues: usize) -> bool {
     for number in (0..queues).rev() {
         let counters = client.on_queue(number, async |gateway, queue| {
             Ok(gateway.describe_queue(&caller(), queue).await?.counters)

@@ -1,6 +1,5 @@
 //! Runs a node together with its clients, and watches its health.
 
-use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,7 +11,7 @@ use squorum_consensus::ApplyOn;
 use squorum_identities::{Profile, bootstrap_change};
 use squorum_management::{ManagedNode, StopAnswer, StopMode};
 use squorum_node::{BootstrapKeys, ChangeRecords, CheckpointOptions, ClusterHealth, NodeOptions};
-use squorum_push::{BodyLimit, Runner, RunnerOptions, Transport, TransportError};
+use squorum_push::{BodyLimit, Transport, TransportError};
 use squorum_types::{AccountId, FEATURE_LEVEL, Feature, Timestamp};
 use tokio::time::sleep;
 
@@ -24,6 +23,7 @@ use crate::environment::{EPOCH_MS, SimEntropy, elapsed_ms};
 use crate::machine::Machine;
 use crate::queues::body;
 use crate::queues::node::start_process;
+use crate::runner::{self, NoSchedules};
 use crate::trace::event;
 use crate::world::{SimDialer, address_of, node_names};
 
@@ -38,13 +38,8 @@ pub(super) async fn run(machine: Machine, shared: Shared) -> turmoil::Result {
         has_handshake: shared.plan.has_handshake,
     };
     let node = start_process(&machine, process, options(&machine, &shared.plan), dialer).await?;
-    let options = RunnerOptions {
-        http_requests_max: RunnerOptions::HTTP_REQUESTS_MAX,
-        may_dead_letter: Arc::new(|_, _| Ok(true)),
-        mapping_denial: Arc::new(|_, _, _| None),
-        transport: Some(Arc::new(Function(shared.clone()))),
-    };
-    tokio::spawn(Runner::new(node.gateway().clone(), options).run(Box::pin(pending())));
+    let function = Arc::new(Function(shared.clone()));
+    runner::start(&node, Some(function), Arc::new(NoSchedules));
     tokio::join!(
         watch_health(&node, number, &shared),
         watch_leaders(&node, &shared),

@@ -10,12 +10,10 @@ mod plan;
 mod records;
 mod targets;
 
-use std::future::pending;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 use squorum_management::ManagedNode;
-use squorum_push::{Runner, RunnerOptions};
 use squorum_types::Random;
 
 pub(super) use self::history::{Acceptance, Progress, PushHistory, Submitted};
@@ -25,6 +23,7 @@ pub(super) use self::records::connect;
 use self::targets::Targets;
 use super::Shared;
 use crate::environment::elapsed_ms;
+use crate::runner::{self, NoSchedules};
 
 pub(super) type PushRecorder = Arc<Mutex<PushHistory>>;
 
@@ -36,11 +35,5 @@ pub(super) fn start_runner(node: &ManagedNode, shared: &Shared, number: usize) {
     // Each process gets a different sequence of random numbers.
     let random = Random::new(plan.seed ^ (elapsed_ms() << 2) ^ number as u64);
     let targets = Targets::new(shared.clone(), plan.reports_item_failures, number, random);
-    let options = RunnerOptions {
-        http_requests_max: RunnerOptions::HTTP_REQUESTS_MAX,
-        may_dead_letter: Arc::new(|_, _| Ok(true)),
-        mapping_denial: Arc::new(|_, _, _| None),
-        transport: Some(Arc::new(targets)),
-    };
-    tokio::spawn(Runner::new(node.gateway().clone(), options).run(Box::pin(pending())));
+    runner::start(node, Some(Arc::new(targets)), Arc::new(NoSchedules));
 }

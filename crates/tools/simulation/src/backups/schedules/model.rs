@@ -1,0 +1,309 @@
+//! What the clients have requested and seen, and the runs that the nodes have attempted.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use squorum_proto::schedule::{Definition, Schedule, Target};
+use squorum_schedules::{ScheduleArn, format_utc};
+use squorum_types::Random;
+
+use crate::backups::history::Tick;
+use crate::environment::{EPOCH_MS, elapsed_ms};
+use crate::history::QueueNumber;
+
+pub(in crate::backups) const MINUTE_MS: u64 = 60_000;
+pub(in crate::backups) const HOUR_MS: u64 = 60 * MINUTE_MS;
+/// Maximum difference between the cluster's wall clock and the clocks of its machines.
+pub(super) const SKEW_MS: u64 = 600;
+
+pub(in crate::backups) const QUEUES: [&str; 4] = ["runs", "runs.fifo", "copies", "dead"];
+pub(super) const FIFO: QueueNumber = 1;
+pub(super) const DEAD: QueueNumber = 3;
+/// The queues that a schedule can send to. Several queues are the subscribers of a topic.
+pub(in crate::backups) const ROUTES: [&[QueueNumber]; 4] = [&[0], &[FIFO], &[FIFO], &[0, 2]];
+
+/// The events that every campaign must include.
+const COUNTED: [&str; 21] = [
+    "schedules",
+    "enqueued runs",
+    "published runs",
+    "skipped runs",
+    "failed runs",
+    "dead letters",
+    "retried runs",
+    "retried creates",
+    "late creates",
+    "description updates",
+    "timing updates",
+    "disables",
+    "enables",
+    "deletes",
+    "group deletes",
+    "steps forward",
+    "steps back",
+    "steps over an hour",
+    "waits after a step",
+    "restores",
+    "runs repeated after a restore",
+];
+
+pub(in crate::backups) type SharedModel = Arc<Mutex<Model>>;
+
+pub(in crate::backups) struct Model {
+    ticks: Tick,
+    pub(super) random: Random,
+    pub(in crate::backups) clock: WallClock,
+    pub(in crate::backups) far_step: Option<FarStep>,
+    pub(in crate::backups) injects_failures: bool,
+    pub(in crate::backups) lives: Vec<Life>,
+    pub(in crate::backups) attempts: Vec<Attempt>,
+    /// The messages in the queues of the current cluster, in the order in which they were received.
+    /// Each is identified by its position in `attempts`.
+    pub(in crate::backups) arrivals: Vec<(QueueNumber, usize)>,
+    /// The arrivals in the cluster from which the current one was restored.
+    pub(super) source_arrivals: Vec<(QueueNumber, usize)>,
+    /// The interval that contains the moment of the backup.
+    pub(in crate::backups) backup: Range<Tick>,
+    pub(super) stats: BTreeMap<&'static str, u64>,
+}
+
+/// A step of all clocks by more than an hour.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::backups) enum FarStep {
+    Back,
+    /// A step forward that is undone soon afterwards.
+    Corrected,
+    /// A step forward in a healthy cluster, whose runners must wait and then make up the runs.
+    Forward,
+}
+
+/// The time on the machines' clocks. After a step, a node may use an earlier reading for as long as it
+/// is partitioned, so the checks rely on the extremes of the offset.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::backups) struct WallClock {
+    pub(in crate::backups) later_ms: u64,
+    later_ms_min: u64,
+    later_ms_max: u64,
+    /// Whether the clock has ever been more than an hour behind an earlier offset.
+    pub(in crate::backups) has_fallen_far: bool,
+}
+
+/// One schedule from its creation to its deletion. A later life can have the same name.
+#[derive(Debug)]
+pub(in crate::backups) struct Life {
+    pub(in crate::backups) arn: ScheduleArn,
+    pub(in crate::backups) route: &'static [QueueNumber],
+    /// The settings that never change.
+    pub(in crate::backups) template: Definition,
+    pub(in crate::backups) revisions: Vec<Revision>,
+    pub(in crate::backups) readings: Vec<Reading>,
+    /// Whether a client has begun to delete the schedule, or a restore may have lost it.
+    pub(in crate::backups) may_be_gone: bool,
+    pub(in crate::backups) delete_began: Option<Tick>,
+    /// Whether a create was repeated after a clock step had expired its token. Nothing is promised then.
+    pub(in crate::backups) has_expired_token: bool,
+}
+
+/// The definition that a create or an update has requested.
+#[derive(Clone, Debug)]
+pub(in crate::backups) struct Revision {
+    pub(in crate::backups) timing: Timing,
+    pub(in crate::backups) is_disabled: bool,
+    /// The latest revision that chose a new first run. Later revisions continue its sequence of runs.
+    pub(in crate::backups) origin: usize,
+    /// Whether the request may have gone back to times that have already run, which is allowed only
+    /// after the clock has stepped back by more than an hour.
+    pub(in crate::backups) may_rewind: bool,
+    /// The bounds of the wall clock during the request.
+    pub(in crate::backups) wall_ms: Range<u64>,
+    pub(in crate::backups) acknowledged: Option<Tick>,
+    /// The time at which a later update or a delete succeeded.
+    pub(in crate::backups) ended: Option<Tick>,
+}
+
+/// The scheduled times of an expression, computed independently of the code under test.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::backups) enum Timing {
+    At(u64),
+    /// Every minute from a start date.
+    Rate(u64),
+    /// Every minute from the second of the creation, which the first reading reveals.
+    RateFromCreation(Option<u64>),
+    /// Every minute of the hour that is a multiple of this number.
+    Cron(u64),
+}
+
+/// The result of reading a schedule.
+#[derive(Clone, Debug)]
+pub(in crate::backups) struct Reading {
+    pub(in crate::backups) during: Range<Tick>,
+    /// The revision and the state, or `None` if the schedule did not exist.
+    pub(in crate::backups) found: Option<(usize, Schedule)>,
+}
+
+/// A message that has been built for a run. It may or may not have been committed.
+#[derive(Clone, Debug)]
+pub(in crate::backups) struct Attempt {
+    pub(super) life: usize,
+    pub(super) revision: usize,
+    pub(in crate::backups) scheduled_at_ms: u64,
+    pub(super) execution_id: String,
+    /// The time at which the message was complete, which precedes its commit.
+    pub(super) built: Tick,
+    /// The upper bound of the wall clock at that time.
+    pub(super) wall_ms_max: u64,
+}
+
+impl Model {
+    pub(super) fn new(clock: WallClock, far_step: Option<FarStep>, seed: u64) -> Model {
+        Model {
+            ticks: 0,
+            random: Random::new(seed),
+            clock,
+            far_step,
+            injects_failures: false,
+            lives: Vec::new(),
+            attempts: Vec::new(),
+            arrivals: Vec::new(),
+            source_arrivals: Vec::new(),
+            backup: 0..0,
+            stats: COUNTED.map(|name| (name, 0)).into(),
+        }
+    }
+
+    pub(in crate::backups) fn tick(&mut self) -> Tick {
+        self.ticks += 1;
+        self.ticks
+    }
+
+    pub(in crate::backups) fn count(&mut self, name: &str, events: u64) {
+        let count = self.stats.get_mut(name);
+        *count.expect("the event should be listed in `COUNTED`") += events;
+    }
+
+    /// Forgets what may have happened after the backup, and returns the clock offset of the new cluster.
+    pub(super) fn begin_restore(&mut self, source_ms: u64) -> u64 {
+        let gap_ms = [0, MINUTE_MS, 4 * MINUTE_MS, 30 * HOUR_MS][self.random.below(4) as usize];
+        self.clock = WallClock::new(self.clock.later_ms_max + source_ms + gap_ms + SKEW_MS);
+        self.source_arrivals = std::mem::take(&mut self.arrivals);
+        let Range { start, end } = self.backup;
+        for life in &mut self.lives {
+            life.delete_began.take_if(|it| *it > end);
+            let is_created = life.revisions[0].acknowledged.is_some_and(|it| it < start);
+            life.may_be_gone = !is_created || life.delete_began.is_some();
+            life.readings.retain(|it| it.during.end < start);
+            for revision in &mut life.revisions {
+                revision.ended.take_if(|it| *it > start);
+            }
+        }
+        self.clock.later_ms
+    }
+}
+
+impl WallClock {
+    pub(super) fn new(later_ms: u64) -> WallClock {
+        WallClock {
+            later_ms,
+            later_ms_min: later_ms,
+            later_ms_max: later_ms,
+            has_fallen_far: false,
+        }
+    }
+
+    pub(in crate::backups) fn step(&mut self, by_ms: i64) {
+        self.later_ms = self.later_ms.saturating_add_signed(by_ms);
+        self.later_ms_min = self.later_ms_min.min(self.later_ms);
+        self.later_ms_max = self.later_ms_max.max(self.later_ms);
+        self.has_fallen_far |= self.later_ms_max - self.later_ms > HOUR_MS;
+    }
+
+    pub(in crate::backups) fn now_ms(&self) -> u64 {
+        EPOCH_MS + self.later_ms + elapsed_ms()
+    }
+
+    pub(in crate::backups) fn bounds_ms(&self) -> Range<u64> {
+        let base_ms = EPOCH_MS + elapsed_ms();
+        base_ms + self.later_ms_min - SKEW_MS..base_ms + self.later_ms_max + SKEW_MS
+    }
+}
+
+impl Life {
+    /// Returns the definition of a revision. Its input starts with the numbers of the life and the revision.
+    pub(in crate::backups) fn definition(&self, life: usize, revision: usize) -> Definition {
+        let Revision {
+            timing,
+            is_disabled,
+            ..
+        } = self.revisions[revision];
+        let (expression, start_ms) = match timing {
+            Timing::At(at_ms) => (
+                format!("at({})", format_utc(at_ms).trim_end_matches('Z')),
+                None,
+            ),
+            Timing::Rate(start_ms) => ("rate(1 minute)".to_owned(), Some(start_ms)),
+            Timing::RateFromCreation(_) => ("rate(1 minute)".to_owned(), None),
+            Timing::Cron(minutes) => (format!("cron(0/{minutes} * * * ? *)"), None),
+        };
+        let context = [
+            "schedule-arn",
+            "scheduled-time",
+            "execution-id",
+            "attempt-number",
+        ];
+        let context = context
+            .map(|name| format!("<aws.scheduler.{name}>"))
+            .join(" ");
+        let mut definition = Definition {
+            expression,
+            start_ms,
+            is_disabled,
+            description: Some(format!("revision {revision}")),
+            ..self.template.clone()
+        };
+        definition.target.get_or_insert_default().input =
+            Some(format!("{life} {revision} {context}"));
+        definition
+    }
+}
+
+/// Returns the life and the revision that a target belongs to.
+pub(in crate::backups) fn identify(target: &Target) -> (usize, usize) {
+    let mut numbers = target.input().split(' ').map(str::parse);
+    let mut next = || numbers.next().and_then(Result::ok);
+    next()
+        .zip(next())
+        .expect("the input should start with two numbers")
+}
+
+impl Timing {
+    /// Returns the first time and the interval. A one-time schedule has an infinite interval.
+    pub(super) fn sequence_ms(self) -> Option<(u64, u64)> {
+        Some(match self {
+            Timing::At(at_ms) => (at_ms, u64::MAX),
+            Timing::Rate(start_ms) => (start_ms, MINUTE_MS),
+            Timing::RateFromCreation(start_ms) => (start_ms?, MINUTE_MS),
+            Timing::Cron(minutes) => (0, minutes * MINUTE_MS),
+        })
+    }
+
+    pub(in crate::backups) fn is_recurring(self) -> bool {
+        !matches!(self, Timing::At(_))
+    }
+
+    /// Returns `false` if `at_ms` is known not to be a scheduled time.
+    pub(in crate::backups) fn allows(self, at_ms: u64) -> bool {
+        self.sequence_ms().is_none_or(|(first_ms, interval_ms)| {
+            at_ms >= first_ms && (at_ms - first_ms).is_multiple_of(interval_ms)
+        })
+    }
+
+    /// Returns the number of scheduled times before `at_ms`.
+    pub(super) fn times_before(self, at_ms: u64) -> u64 {
+        let (first_ms, interval_ms) = self
+            .sequence_ms()
+            .expect("the schedule should have been read");
+        at_ms.saturating_sub(first_ms).div_ceil(interval_ms)
+    }
+}
