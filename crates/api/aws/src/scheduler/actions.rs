@@ -139,6 +139,8 @@ impl Context<'_> {
                 "CreationDate": seconds(summary.created_at_ms),
                 "LastModificationDate": seconds(summary.modified_at_ms),
                 "Target": {"Arn": summary.target_arn},
+                // AWS lacks this member. `squorum export` uses it to skip one-time schedules.
+                "ScheduleExpression": summary.expression,
             })
         });
         Ok(render_page("Schedules", schedules.collect(), page.next))
