@@ -88,7 +88,8 @@ def assert_dropped(node, group: Group, name: str) -> None:
 def assert_denied(dead: Queue, permission: str) -> None:
     found = attributes_of(take_one(dead))
     assert found["ERROR_CODE"] == "AccessDenied", found
-    assert permission in found["ERROR_MESSAGE"]
+    # Like AWS, the message has the name of an SQS action in lower case.
+    assert permission.lower() in found["ERROR_MESSAGE"].lower()
 
 
 def test_the_caller_must_be_allowed_to_pass_the_role(node, iam, role, unique):
