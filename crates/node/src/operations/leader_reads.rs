@@ -87,12 +87,12 @@ impl Gateway {
         let store = self.groups.store.clone();
         // Use a blocking thread, because a large disk read on a runtime thread would delay
         // heartbeats.
-        let found = tokio::task::spawn_blocking(move || read(&store, shard)).await;
+        let found = self.groups.apply_on.run(move || read(&store, shard)).await;
         // We only need to log an error, because a state store failure stops the node anyway.
         let log = |error: &StoreError| {
             tracing::warn!(%error, %partition, "could not read the messages of a partition");
         };
-        found.ok()?.inspect_err(log).ok()
+        found.inspect_err(log).ok()
     }
 
     /// Runs a query on the leader of the partition's shard, retrying until `deadline`.
