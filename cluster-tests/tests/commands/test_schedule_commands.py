@@ -31,6 +31,12 @@ def wait_for_last_run(shell: Shell, name: str) -> dict:
     return details
 
 
+def test_a_missing_queue_gives_a_warning(shell):
+    _, errors = shell.outputs("schedule", "create", "typo", *FAR, "--queue", "jbos")
+    assert "jbos does not exist yet" in errors
+    shell.run("schedule", "delete", "typo", "--yes")
+
+
 def test_a_schedule_is_created_shown_listed_and_deleted(shell):
     create = ("schedule", "create", "nightly", *FAR, "--time-zone", "Europe/Berlin")
     create = (*create, "--queue", "jobs", "--input", "a\nRuns: forged\x1b")

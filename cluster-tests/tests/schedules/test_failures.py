@@ -74,3 +74,14 @@ def test_a_run_for_a_full_queue_is_dead_lettered_without_retries(group, queue):
     letter = take_one(dead)
     assert (letter["Body"], attributes_of(letter)["ERROR_CODE"]) == ("1", "QueueFull")
     assert jobs.counters() == before
+
+
+def test_an_update_that_cancels_a_due_run_reports_it(node, group, queue, unique):
+    jobs, name, before = queue(), unique(), node.metric(RUNS, outcome="skipped")
+    fill(jobs)
+    group.create(name, jobs.arn, "rate(1 hour)")
+    wait_for(lambda: get(node, f"/schedules/{group.name}/{name}")["retry"] is not None)
+    group.update(name, jobs.arn, "rate(1 hour)", State="DISABLED")
+    assert get(node, f"/schedules/{group.name}/{name}")["counts"]["skipped"] == 1
+    assert node.metric(RUNS, outcome="skipped") == before + 1
+    wait_for(lambda: any(name in it for it in node.wait_for_log("canceled by an update")))

@@ -5,16 +5,17 @@ from functools import partial
 
 import pytest
 
-from squorum_tests.nodes.cluster import started
+from squorum_tests.nodes.cluster import Cluster, started
 from squorum_tests.nodes.node import Node
+from squorum_tests.nodes.securing import root_keys, secure
 from squorum_tests.programs.background import wait_for
-from squorum_tests.sqs import client
+from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.controls import get
 from squorum_tests.sqs.identities import delete_user, new_user, set_policy
 from squorum_tests.sqs.policies import allow, deny, document, trust
-from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.queue import Queue, code_of, queue_on
 from squorum_tests.sqs.schedule import (
     FUTURE,
     ROLE,
@@ -217,3 +218,26 @@ def test_a_run_survives_the_deletion_of_its_creator(node, iam, queue, role, uniq
     Group(scheduler_at(node.endpoint, key)).create(user, jobs.arn, Input="ran", RoleArn=role(SEND))
     delete_user(iam, user)
     assert unblock(jobs) == "ran"
+
+
+def test_a_schedule_whose_role_is_gone_can_be_disabled_but_not_enabled(iam, group, role):
+    arn, target = role(), queue_arn("jobs")
+    group.create("s", target, FUTURE, RoleArn=arn)
+    iam.delete_role(RoleName=name_of(arn))
+    group.update("s", target, FUTURE, RoleArn=arn, State="DISABLED")
+    with fails(pattern=f"{name_of(arn)} does not exist"):
+        group.update("s", target, FUTURE, RoleArn=arn)
+
+
+def test_secure_reports_the_schedules_that_would_fail(start_node, monkeypatch):
+    monkeypatch.setattr(access_keys, "is_secured", False)
+    node = start_node()
+    cluster, group = Cluster([node]), Group(scheduler_at(node.endpoint))
+    target = queue_on(node, "jobs").arn
+    first = group.create("a", target, FUTURE)
+    group.create("b", target, FUTURE)
+    (denied,) = secure(cluster, "--check")["denied_schedules"]
+    assert (denied["schedule"], "does not exist" in denied["reason"]) == (first, True)
+    root = root_keys(secure(cluster, "--prepare"))[ACCOUNT]
+    new_role(client.of_service("iam", node.endpoint, root), name_of(ROLE), SEND)
+    assert secure(cluster, "--check")["denied_schedules"] == []

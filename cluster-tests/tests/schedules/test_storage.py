@@ -78,7 +78,8 @@ def test_restored_schedules_run(start_node, repository, tmp_path):
     group.create("disabled", jobs.arn, soon, Input="disabled", State="DISABLED")
     group.create("pending", jobs.arn, FUTURE, Input="pending", Description="next century")
     before = {name: group.get(name) for name in group.names()}
-    repository.create(source)
+    created = repository.create(source)["backup"]
+    assert (created["queues"], created["messages"]) == (1, 0)
 
     # The runners would wait if the clock were ahead by more than an hour.
     (clock := WallClock(tmp_path / "clock")).set(1800)

@@ -81,6 +81,11 @@ pub struct AccessReport {
     /// are dropped or sent to a dead-letter queue.
     #[serde(default)]
     pub denied_subscriptions: Vec<DeniedSubscription>,
+    /// Schedules whose runs are denied while authentication is enabled. One schedule stands for all
+    /// those in its group with the same role and target. At most 20,000 schedules of each group and
+    /// 1,000 such combinations are examined.
+    #[serde(default)]
+    pub denied_schedules: Vec<DeniedSchedule>,
     /// The event source mappings and `lambda` subscriptions. They keep running after authentication
     /// is enabled, unless a policy explicitly denies a mapping.
     #[serde(default)]
@@ -142,6 +147,15 @@ pub struct DeniedSubscription {
     pub queue: String,
     /// Whether `queue` is the subscription's dead-letter queue rather than its endpoint.
     pub is_dead_letter_queue: bool,
+}
+
+/// A schedule whose role is missing or may not send to the target.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct DeniedSchedule {
+    /// The ARN of the schedule.
+    pub schedule: String,
+    /// The error with which its runs fail.
+    pub reason: String,
 }
 
 /// The adapter for the `authentication` field. Released versions call this field `access` and use

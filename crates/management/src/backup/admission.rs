@@ -46,8 +46,9 @@ pub struct WrappedKey {
 }
 
 pub(super) fn not_empty() -> BackupError {
-    let reason = "the cluster has already held messages, so it cannot be restored; start a new \
-                  cluster with empty data directories and restore into that";
+    let reason = "the cluster has already held messages or schedules, so it cannot be restored; \
+                  start a new cluster with empty data directories and without declared schedules, \
+                  and restore into that";
     BackupError::Rejected(reason.to_owned())
 }
 

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use squorum_proto::schedule::{Failure, RunOutcome, Schedule};
+use squorum_schedules::schedules::report_skipped;
 use squorum_schedules::{
     PreparedRun, ReplaceError, Replacement, Run, RunError, ScheduleArn, StoredSchedule, Timetable,
     format_utc, lifecycle,
@@ -79,7 +80,16 @@ impl GroupJob {
         let timetable = lifecycle::timetable_of(definition).map_err(postponed)?;
         let skipped = lifecycle::skip_missed(&mut schedule, &timetable, now);
         if skipped > 0 {
-            return self.skip(arn, seq, &schedule, skipped).await;
+            let replaced = self.replace(arn, seq, Some(&schedule), None).await;
+            if may_have_committed(&replaced) {
+                report_skipped(
+                    &**host,
+                    arn,
+                    skipped,
+                    "were older than its maximum event age",
+                );
+            }
+            return replaced;
         }
         host.wait_for_recent_records().await.map_err(postponed)?;
         let due = Due {
@@ -91,24 +101,6 @@ impl GroupJob {
             now,
         };
         due.run().await
-    }
-
-    /// Stores a schedule whose pending run has moved past `count` missed ones.
-    async fn skip(
-        &self,
-        arn: &ScheduleArn,
-        seq: u64,
-        schedule: &Schedule,
-        count: u64,
-    ) -> Result<(), Obstacle> {
-        tracing::warn!(schedule = %arn, count, "skipping runs that are too old to be made up");
-        let replaced = self.replace(arn, seq, Some(schedule), None).await;
-        if may_have_committed(&replaced) {
-            self.shared.host.schedule_metrics().skipped.add(count);
-            let reason = format!("the runs of {} were too old to be made up", arn.name());
-            self.record_lost(count, &reason);
-        }
-        replaced
     }
 
     async fn replace(
@@ -142,10 +134,6 @@ impl GroupJob {
             Err(ReplaceError::Store(error)) => Err(postponed(error)),
         }
     }
-
-    fn record_lost(&self, count: u64, reason: &str) {
-        (self.shared.host).record_lost_runs(&self.arn.to_string(), count, reason);
-    }
 }
 
 impl Due<'_> {
@@ -168,17 +156,21 @@ impl Due<'_> {
             code = failure.code,
             error = failure.message,
             has_dead_letter_queue = !run.target.dead_letter_arn.is_empty(),
-            "a scheduled run has failed"
+            "a run of a schedule has failed"
         );
         if run.target.dead_letter_arn.is_empty() {
             return self.drop_run(failure, "it has no dead-letter queue").await;
         }
         match self.dead_letter(&run, &failure).await {
             // The dead-letter queue may recover, so the run is kept.
-            Err(Obstacle::Failed(RunError::Temporary(_))) => self.retry(&run, failure).await,
+            Err(Obstacle::Failed(RunError::Temporary(second))) => {
+                let (first, second) = (failure.message.trim_end_matches('.'), second.message);
+                let message = format!("{first}. The run waits for its dead-letter queue: {second}");
+                self.retry(&run, Failure { message, ..failure }).await
+            }
             Err(Obstacle::Failed(RunError::Permanent(second))) => {
                 let why = format!("its dead-letter queue failed too: {}", second.message);
-                tracing::warn!(schedule = %self.arn, error = second.message, "could not dead-letter a scheduled run");
+                tracing::warn!(schedule = %self.arn, error = second.message, "could not dead-letter a run of a schedule");
                 self.drop_run(failure, &why).await
             }
             result => result,
@@ -230,8 +222,9 @@ impl Due<'_> {
         let reason = format!("the schedule {name} failed ({error}), and {why}");
         let finished = self.finish(RunOutcome::Dropped, Some(failure), None).await;
         if may_have_committed(&finished) {
-            self.job.shared.host.schedule_metrics().dropped.increment();
-            self.job.record_lost(1, &reason);
+            let host = &self.job.shared.host;
+            host.schedule_metrics().dropped.increment();
+            host.record_lost_runs(&self.arn.group, 1, &reason);
         }
         finished
     }

@@ -681,7 +681,7 @@ finding_kinds! {
         code: "schedule-runs-lost",
         severities: [Info],
         meaning: "Runs were dropped because neither the target nor a dead-letter queue accepted \
-            them, or were skipped because they were too old to be made up. The finding remains \
+            them, or were skipped because they were too old or an update canceled them. The finding remains \
             until an hour after the last loss. It does not affect the health of the cluster.",
         action: "Run `squorum schedule show NAME` to see the last failure. Repair the schedule's \
             target or role, and give the schedule a dead-letter queue.",

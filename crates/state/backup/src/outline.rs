@@ -110,13 +110,18 @@ impl Outline {
         self.cluster.added_shard_count > 0 || queues.any(|queue| !queue.info.shards.is_empty())
     }
 
+    /// Returns the message counts of the queues. The internal queues of schedule groups are omitted.
     pub fn queue_counts(&self) -> Vec<QueueCounts> {
         let counts = |(id, record): (&QueueId, &QueueRecord)| QueueCounts {
             id: id.0,
             arn: record.info.arn().to_string(),
             ..QueueCounts::default()
         };
-        let queues = self.queues.iter().map(|queue| (*queue.0, counts(queue)));
+        let queues = self
+            .queues
+            .iter()
+            .filter(|it| !it.1.info.stores_schedules());
+        let queues = queues.map(|queue| (*queue.0, counts(queue)));
         let mut queues = BTreeMap::from_iter(queues);
         for (id, row) in self.shards.iter().flat_map(|shard| &shard.partitions) {
             if let Some(counts) = queues.get_mut(&id.queue) {

@@ -47,9 +47,6 @@ pub trait PushHost: PushService + Messages + ScheduleStore {
     /// Continues the count of a subscription's previous runner, unless this node has a newer one.
     fn continue_drops(&self, drops: DropReport);
 
-    /// Records that the group with this ARN has dropped or skipped runs.
-    fn record_lost_runs(&self, group: &str, count: u64, reason: &str);
-
     /// Waits until the assignment differs from `seen`, and returns the new one.
     async fn next_assignment(&self, seen: &Assignment) -> Assignment;
 

@@ -29,7 +29,7 @@ pub enum ScheduleError {
     Timetable(#[from] TimetableError),
     #[error(
         "The schedule expression is invalid because it will never schedule an invocation. No future \
-         time matches it between the StartDate and the EndDate."
+         time matches it, or none within its start and end dates."
     )]
     NeverRuns,
     #[error(transparent)]

@@ -81,7 +81,7 @@ pub async fn create(
     token: Option<&str>,
 ) -> Result<(), ScheduleError> {
     let name = || arn.name().to_owned();
-    let token_digest = token.map(crate::lifecycle::token_digest);
+    let token_digest = token.map(|it| crate::lifecycle::token_digest(it, &[]));
     check_tags(&tags)?;
     let new = Group {
         tags,
@@ -213,7 +213,7 @@ async fn create_queue(
     let request = CreateQueue {
         name: queue_arn(group).ok_or_else(is_gone)?.name,
         attributes: QueueAttributes {
-            message_retention_seconds: u32::MAX,
+            message_retention_seconds: QueueInfo::SCHEDULE_RETENTION_SECONDS,
             ..QueueAttributes::standard()
         },
         specified: AttributeChanges::default(),

@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use prost::Message;
 use squorum_proto::schedule::{Definition, Schedule, Summary};
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{AccountId, Caller, Region};
@@ -35,7 +36,8 @@ pub async fn create(
     request: Request<'_>,
 ) -> Result<(), ScheduleError> {
     let (name, now) = (request.arn.name(), store.now());
-    let token_digest = request.token.map(lifecycle::token_digest);
+    let token_digest =
+        (request.token).map(|it| lifecycle::token_digest(it, &request.definition.encode_to_vec()));
     let blank = Schedule {
         name: name.to_owned(),
         id: groups::random_id(store),
@@ -77,8 +79,13 @@ pub async fn update(
     for _ in 0..ATTEMPTS_MAX {
         let StoredSchedule { seq, mut schedule } = place.read().await?;
         request.base_url.clone_into(&mut schedule.base_url);
+        let skipped_of = |it: &Schedule| it.counts.unwrap_or_default().skipped;
+        let before = skipped_of(&schedule);
         let schedule = lifecycle::define(schedule, request.definition.clone(), store.now())?;
         if place.replace(caller, seq, Some(&schedule)).await? {
+            if let count @ 1.. = skipped_of(&schedule) - before {
+                report_skipped(store, request.arn, count, "were canceled by an update");
+            }
             return Ok(());
         }
     }
@@ -102,6 +109,17 @@ pub async fn delete(
         }
     }
     Err(ScheduleError::Contended(arn.name().to_owned()))
+}
+
+/// Logs and counts the runs that a schedule has skipped. `why` continues the words "the runs".
+pub fn report_skipped(store: &dyn ScheduleStore, arn: &ScheduleArn, count: u64, why: &str) {
+    tracing::warn!(schedule = %arn, count, "skipped due runs that {why}");
+    store.schedule_metrics().skipped.add(count);
+    store.record_lost_runs(
+        &arn.group,
+        count,
+        &format!("the due runs of {} {why}", arn.name()),
+    );
 }
 
 /// Selects a page of the schedules of an account in a region, sorted by group and name.

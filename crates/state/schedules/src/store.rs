@@ -13,7 +13,7 @@ use squorum_types::measure::{Counter, DurationHistogram};
 use squorum_types::service::{Authorized, QueueInfo, Queues, Quotas, SendEntry, ServiceError};
 use squorum_types::{Caller, ShardId, Timestamp};
 
-use crate::lifecycle;
+use crate::{GroupArn, lifecycle};
 
 /// The due time of a schedule that has no pending run. It is far beyond the year 9999.
 const NEVER: Timestamp = Timestamp(1 << 60);
@@ -64,6 +64,9 @@ pub trait ScheduleStore: Queues + Topics + Records + Quotas {
     fn shard_of_group(&self, queue: &QueueInfo) -> Option<ShardId>;
 
     fn schedule_metrics(&self) -> &ScheduleMetrics;
+
+    /// Records that a group has dropped or skipped runs, which the status then reports.
+    fn record_lost_runs(&self, group: &GroupArn, count: u64, reason: &str);
 }
 
 /// A row of the name table.

@@ -108,7 +108,7 @@ fn secure(arguments: &SecureArguments) -> Result<String, RequestError> {
         // Authentication has been enabled at this point, so don't fail the command if we can't
         // fetch the report.
         let report = admin.get("/access", TIMEOUT);
-        let denied = report.map(|report| render(&report, denied_subscriptions));
+        let denied = report.map(|report| render(&report, denied_deliveries));
         if let Some(text) = denied.ok().filter(|text| !text.is_empty()) {
             complain(format!("squorum: warning: {}", text.trim()));
         }
@@ -151,7 +151,7 @@ fn check(admin: &AdminClient, output: Output) -> Result<String, RequestError> {
     Ok(render(&report, |report| {
         let mut text = denied_requests(report)
             + &public_policies(report)
-            + &denied_subscriptions(report)
+            + &denied_deliveries(report)
             + &triggers(report);
         if !report.unreachable_nodes.is_empty() {
             let nodes = NodeNames::fetch(admin).list(&report.unreachable_nodes);
@@ -230,6 +230,25 @@ fn public_policies(report: &AccessReport) -> String {
         text += &format!("  {}: {}\n", entry.topic, entry.statement);
     }
     text
+}
+
+fn denied_deliveries(report: &AccessReport) -> String {
+    denied_subscriptions(report) + &denied_schedules(report)
+}
+
+fn denied_schedules(report: &AccessReport) -> String {
+    if report.denied_schedules.is_empty() {
+        return String::new();
+    }
+    let denied = report.denied_schedules.iter().take(ROWS_MAX);
+    let lines = denied.map(|it| format!("  {}\n    {}\n", it.schedule, it.reason));
+    format!(
+        "\nWhile authentication is enabled, the runs of these schedules fail, as do those of others with the\n\
+         same role and target:\n\
+         {}\
+         Create each role, let it trust scheduler.amazonaws.com, and allow it to send to the target.\n",
+        String::from_iter(lines)
+    )
 }
 
 fn denied_subscriptions(report: &AccessReport) -> String {

@@ -38,6 +38,13 @@ pub struct QueueInfo {
 }
 
 impl QueueInfo {
+    /// The retention period of the queue of a schedule group. No other queue can have it.
+    pub const SCHEDULE_RETENTION_SECONDS: u32 = u32::MAX;
+
+    pub fn stores_schedules(&self) -> bool {
+        self.attributes.message_retention_seconds == Self::SCHEDULE_RETENTION_SECONDS
+    }
+
     /// Returns the partition with the given index, or `None` if this version of the queue does not
     /// have it. `initial_shard_count` is the number of shards that the cluster was bootstrapped with.
     pub fn partition(&self, index: u16, initial_shard_count: u16) -> Option<Partition> {

@@ -40,8 +40,9 @@ pub(super) fn of_drops(group: &GroupArn, drops: &DropReport) -> Diagnosis {
         iso_8601(Timestamp(drops.last_at_ms).to_utc_or_epoch()),
         drops.reason.trim_end_matches('.')
     );
-    let next_step = "Repair the schedule's target or role, and give the schedule a dead-letter \
-        queue. These runs are not repeated, so send their messages yourself if they are needed.";
+    let next_step = "If runs failed, repair the schedule's target or role, and give it a dead-letter \
+        queue. If they were too old, raise its maximum event age. \
+        These runs are not repeated, so send their messages yourself if they are needed.";
     Diagnosis {
         dropped: Some(drops.count),
         ..new(group, "lost runs", drops.first_at_ms, cause, next_step)

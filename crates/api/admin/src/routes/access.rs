@@ -17,6 +17,7 @@ use squorum_management::QueuesOverview;
 use squorum_management::monitor::Freshness;
 use squorum_policy::Policy;
 use squorum_records::{ChangeError, RecordError};
+use squorum_schedules::{GroupArn, groups};
 use squorum_topics::TopicArn;
 use squorum_topics::records::all_topics;
 use squorum_types::AccountId;
@@ -24,7 +25,7 @@ use squorum_types::service::ServiceError;
 
 use super::request::JsonBody;
 use super::response::{json, rejection};
-use super::{functions, topic_access};
+use super::{functions, schedule_access, topic_access};
 use crate::state::AdminState;
 
 pub(crate) async fn change(
@@ -99,7 +100,7 @@ fn internal_error(error: ServiceError) -> RecordError {
     }
 }
 
-/// Returns the accounts that own queues or topics.
+/// Returns the accounts that own queues, topics or schedule groups.
 async fn accounts(node: &ManagedNode) -> Result<BTreeSet<AccountId>, RecordError> {
     let overview = node
         .monitor
@@ -110,6 +111,9 @@ async fn accounts(node: &ManagedNode) -> Result<BTreeSet<AccountId>, RecordError
     let mut accounts: BTreeSet<_> = queues.map(|queue| queue.queue.account.clone()).collect();
     for topic in all_topics(&**node.gateway()) {
         accounts.extend(TopicArn::parse(&topic?.arn).map(|arn| arn.account));
+    }
+    for group in groups::all(&**node.gateway()) {
+        accounts.extend(GroupArn::parse(&group?.arn).map(|arn| arn.account));
     }
     Ok(accounts)
 }
@@ -143,6 +147,10 @@ pub(crate) async fn report(State(state): State<AdminState>) -> Response {
         Ok(triggers) => triggers,
         Err(error) => return rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
     };
+    let denied_schedules = match schedule_access::examine(&running).await {
+        Ok(denied) => denied,
+        Err(error) => return rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
+    };
     let (denials, unreachable) = running.node.inspector.denials().await;
     let denials = denials.into_iter().map(|denial| DeniedRequest {
         access_key_id: denial.access_key_id,
@@ -160,6 +168,7 @@ pub(crate) async fn report(State(state): State<AdminState>) -> Response {
         conditional_policies: statements(&overview, Policy::conditionally_public_statements),
         public_topic_policies: topics.public_policies,
         denied_subscriptions: topics.denied_subscriptions,
+        denied_schedules,
         triggers,
         unreachable_nodes: unreachable.iter().map(ToString::to_string).collect(),
     })

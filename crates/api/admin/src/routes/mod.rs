@@ -21,6 +21,7 @@ mod request;
 mod response;
 mod restore;
 mod route;
+mod schedule_access;
 mod schedules;
 mod scrub;
 mod session;

@@ -101,8 +101,7 @@ impl Context<'_> {
     async fn define(&self, action: Action) -> ActionResult {
         let (call, arn) = (self.call, &self.schedule_arn()?);
         let definition = definition::read(self.request, arn, call.backend.now())?;
-        let role_arn = self.request["Target"]["RoleArn"].as_str();
-        role::authorize_passing(call, arn, role_arn.unwrap_or_default())?;
+        role::authorize_passing(call, arn, &definition)?;
         let request = schedules::Request {
             arn,
             definition,

@@ -62,6 +62,7 @@ impl Destination {
             ["arn", _, "scheduler", "", "", "aws-sdk:sns:publish"] => {
                 return Ok(Destination::Publish);
             }
+            ["http" | "https", ..] => "Use the ARN of the queue instead of its URL.",
             _ if arn.contains(":lambda:") => {
                 "To invoke a function, use a queue as the target, and connect the queue to the \
                  function with an event source mapping."

@@ -31,6 +31,7 @@ pub(crate) use self::error::SchedulerError;
 pub(crate) use self::operation::Operation;
 pub(crate) use self::route::{Action, Route, has_path};
 pub(crate) use self::targets::RoleTargets;
+pub use self::targets::schedule_denial;
 
 /// The service name in the credential scope of a SigV4 signature.
 pub(crate) const SERVICE: &str = "scheduler";

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use squorum_identities::{CredentialError, role_principal};
 use squorum_pipeline::{AccessError, AccessRequest, Backend, Call, Resource};
 use squorum_policy::{Identity, Policy, Principal};
+use squorum_proto::schedule::Definition;
 use squorum_schedules::{GroupArn, SERVICE_PRINCIPAL, ScheduleArn};
 use squorum_types::AccountId;
 
@@ -75,11 +76,16 @@ pub(super) fn service(group: &GroupArn) -> Principal {
 }
 
 /// Checks that the caller may give the role `arn` to a schedule, and that the service may assume it.
+/// A disabled schedule never assumes its role, so one whose role is gone can still be disabled.
 pub(super) fn authorize_passing(
     call: &Call<'_>,
     schedule: &ScheduleArn,
-    arn: &str,
+    definition: &Definition,
 ) -> Result<(), SchedulerError> {
+    let arn = definition
+        .target
+        .as_ref()
+        .map_or("", |it| it.role_arn.as_str());
     let (requester, group) = (call.requester(), &schedule.group);
     if !requester.has_policies() {
         return Ok(());
@@ -97,9 +103,15 @@ pub(super) fn authorize_passing(
         .keys
         .add("iam:associatedresourcearn", &schedule.to_string());
     call.authorize("iam:PassRole", &passing)?;
+    if definition.is_disabled {
+        return Ok(());
+    }
     let assuming = internal_access(resource(group, arn, role.as_ref()));
     match call.authorize_service(&service(group), ASSUME, &assuming) {
-        Err(AccessError::Denied(_)) => Err(invalid(UNTRUSTED)),
+        Err(AccessError::Denied(_)) => Err(invalid(match role {
+            Some(_) => format!("{UNTRUSTED} The trust policy must allow {SERVICE_PRINCIPAL}."),
+            None => format!("{UNTRUSTED} The role {arn} does not exist."),
+        })),
         authorized => Ok(authorized?),
     }
 }

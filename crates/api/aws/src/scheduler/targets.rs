@@ -5,11 +5,14 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use parking_lot::Mutex;
+use squorum_identities::{Access, AccessState};
 use squorum_pipeline::{AccessError, Backend, Background, Pipeline, Resource};
 use squorum_policy::Principal;
-use squorum_proto::schedule::Failure;
-use squorum_schedules::{Payload, PreparedRun, Run, RunError, SERVICE_PRINCIPAL, Targets};
-use squorum_types::service::{self, Authorized, QueueInfo, SendEntry, ServiceError};
+use squorum_proto::schedule::{Failure, Schedule};
+use squorum_schedules::{
+    Payload, PreparedRun, Run, RunError, SERVICE_PRINCIPAL, ScheduleArn, Targets,
+};
+use squorum_types::service::{Authorized, QueueInfo, ServiceError};
 use squorum_types::{AccountId, Caller, QueueArn};
 
 use super::message::{self, Message, MessageError};
@@ -62,6 +65,31 @@ impl Targets for RoleTargets {
     }
 }
 
+/// Returns the reason that the pending run of a schedule is denied while authentication is enabled.
+pub async fn schedule_denial(
+    backend: Arc<dyn Backend>,
+    pipeline: Arc<Pipeline>,
+    arn: &ScheduleArn,
+    schedule: &Schedule,
+) -> Option<String> {
+    let run = Run::pending(arn, schedule)?;
+    let access = Access {
+        state: AccessState::Closed,
+        ..backend.access_now().ok()?
+    };
+    let targets = RoleTargets::new(backend, pipeline, Arc::default());
+    let prepared = async {
+        targets
+            .assume_role(&run, access, false)?
+            .prepare(None)
+            .await
+    };
+    match prepared.await {
+        Err(RunError::Permanent(it)) if it.code.starts_with("AccessDenied") => Some(it.message),
+        _ => None,
+    }
+}
+
 impl RoleTargets {
     pub(crate) fn new(backend: Arc<dyn Backend>, pipeline: Arc<Pipeline>, sns: Arc<Sns>) -> Self {
         RoleTargets {
@@ -79,8 +107,13 @@ impl RoleTargets {
         run: &Run<'_>,
         failure: Option<&Failure>,
     ) -> Result<PreparedRun, RunError> {
-        let prepare =
-            |is_final| async move { self.assume_role(run, is_final)?.prepare(failure).await };
+        let prepare = |is_final| async move {
+            let access = self.backend.access_now();
+            let access = access.map_err(|it| access_error(it.into(), ""))?;
+            self.assume_role(run, access, is_final)?
+                .prepare(failure)
+                .await
+        };
         match prepare(false).await {
             Err(RunError::Permanent(_)) => self.backend.catch_up().await?,
             prepared => return prepared,
@@ -91,13 +124,10 @@ impl RoleTargets {
     fn assume_role<'a>(
         &'a self,
         run: &'a Run<'a>,
+        access: Access,
         is_final: bool,
     ) -> Result<Session<'a>, RunError> {
         let (group, arn) = (&run.arn.group, &run.target.role_arn);
-        let access = self
-            .backend
-            .access_now()
-            .map_err(|it| access_error(it.into(), ""))?;
         let mut session = Session {
             targets: self,
             run,
@@ -177,8 +207,6 @@ impl Session<'_> {
                 Message::Publish(publish) => return self.publish(publish).await,
             },
         };
-        self.check_limits(&queue, &entry)
-            .map_err(|it| sqs_error(ApiError::from_send_error(it)))?;
         Ok(Payload::Send(self.caller.clone(), queue, entry).into())
     }
 
@@ -197,29 +225,6 @@ impl Session<'_> {
             sent.map_err(|it| access_error(it, "Check the policies of the role and the queue."))?;
         }
         Ok(Authorized::new(queue))
-    }
-
-    fn check_limits(
-        &self,
-        queue: &QueueInfo,
-        entry: &SendEntry,
-    ) -> Result<(), service::MessageError> {
-        let bytes_max = queue.attributes.maximum_message_bytes;
-        let retention_seconds = queue.attributes.message_retention_seconds;
-        let expires_at =
-            (self.background.backend.now()).plus_ms(u64::from(retention_seconds) * 1000);
-        match entry.deliver_at {
-            _ if entry.size_bytes > bytes_max as usize => {
-                Err(service::MessageError::TooLong { bytes_max })
-            }
-            Some(deliver_at) if deliver_at >= expires_at => {
-                Err(service::MessageError::DeliveryBeyondRetention {
-                    deliver_at,
-                    retention_seconds,
-                })
-            }
-            _ => Ok(()),
-        }
     }
 
     async fn publish(&self, publish: ScheduledPublish) -> Result<PreparedRun, RunError> {
@@ -272,7 +277,8 @@ impl Session<'_> {
 }
 
 fn missing(code: &str, kind: &str, arn: impl std::fmt::Display) -> RunError {
-    let message = format!("The {kind} {arn} does not exist. Create it, or update the schedule.");
+    let message =
+        format!("The {kind} {arn} does not exist. Create it, or change the target for later runs.");
     RunError::permanent(code, message)
 }
 

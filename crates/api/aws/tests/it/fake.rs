@@ -463,6 +463,8 @@ impl ScheduleStore for Fake {
     fn schedule_metrics(&self) -> &ScheduleMetrics {
         &self.schedule_metrics
     }
+
+    fn record_lost_runs(&self, _: &squorum_schedules::GroupArn, _: u64, _: &str) {}
 }
 
 #[async_trait]

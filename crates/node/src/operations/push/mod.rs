@@ -83,10 +83,6 @@ impl PushHost for Gateway {
         self.push.drops.lock().resume(drops, now);
     }
 
-    fn record_lost_runs(&self, group: &str, count: u64, reason: &str) {
-        self.record_drops(group.to_owned(), count, reason);
-    }
-
     async fn next_assignment(&self, seen: &Assignment) -> Assignment {
         let (meta, shards) = (&self.groups.meta, &self.groups.shards);
         loop {

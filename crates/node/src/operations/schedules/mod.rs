@@ -11,7 +11,7 @@ use prost::Message;
 use squorum_proto::gateway::{NamedMessage, ReadNamesRequest};
 use squorum_proto::schedule::{Schedule, Summary};
 use squorum_schedules::{
-    Entry, ReplaceError, Replacement, ScheduleMetrics, ScheduleStore, StoredSchedule,
+    Entry, GroupArn, ReplaceError, Replacement, ScheduleMetrics, ScheduleStore, StoredSchedule,
 };
 use squorum_types::limits::RECEIVE_MESSAGES;
 use squorum_types::service::{QueueInfo, ReceiveRequest, ServiceError};
@@ -110,6 +110,10 @@ impl ScheduleStore for Gateway {
 
     fn schedule_metrics(&self) -> &ScheduleMetrics {
         &self.push.schedules
+    }
+
+    fn record_lost_runs(&self, group: &GroupArn, count: u64, reason: &str) {
+        self.record_drops(group.to_string(), count, reason);
     }
 }
 

@@ -53,10 +53,10 @@ fn lost_runs(reports: &[(NodeId, &PushReport)]) -> Option<Finding> {
     let is_partial = reports.iter().any(|(_, report)| report.has_more_drops);
     let bound = if is_partial { "at least " } else { "" };
     let verb = if total == 1 { "was" } else { "were" };
-    let runs = counted(total as usize, "scheduled run");
+    let runs = counted(total as usize, "run");
     finding(
         FindingKind::ScheduleRunsLost,
-        format!("{bound}{runs} {verb} dropped or skipped"),
+        format!("{bound}{runs} of schedules {verb} dropped or skipped"),
         drops.iter().map(|it| {
             let (group, runs) = (&it.subscription, counted(it.count as usize, "run"));
             format!(
@@ -64,8 +64,8 @@ fn lost_runs(reports: &[(NodeId, &PushReport)]) -> Option<Finding> {
                 it.reason
             )
         }),
-        "Repair the schedule's target or role, and give the schedule a dead-letter queue so that it \
-         keeps its failed runs. `squorum schedule show NAME` shows the last failure.",
+        "If runs failed, repair the schedule's target or role, and give it a dead-letter queue. If they \
+         were too old, raise its maximum event age. `squorum schedule show NAME` shows the last failure.",
     )
 }
 

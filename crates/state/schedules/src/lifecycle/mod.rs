@@ -14,6 +14,8 @@ use crate::{CLOCK_STEP_MS_MAX, RunTime, ScheduleError, Timetable, TimetableError
 
 /// The time after its creation for which a schedule recognizes a retry of the creating request.
 const TOKEN_LIFETIME_MS: u64 = 5 * 60 * 1000;
+/// A new start date that is less than this far in the past still gets its run.
+const START_GRACE_MS: u64 = 60_000;
 const RETRY_DELAY_MIN_MS: u64 = 1_000;
 const RETRY_DELAY_MAX_MS: u64 = 10 * 60 * 1000;
 
@@ -34,50 +36,67 @@ pub fn upcoming(schedule: &Schedule) -> impl Iterator<Item = u64> {
 /// Gives a schedule a new definition. A schedule without a definition is being created.
 ///
 /// The pending run is kept unless the timing or the state changes, so that an update neither restarts
-/// a rate nor repeats a completed run.
+/// a rate nor repeats a completed run. The due runs that an update cancels are counted as skipped.
 pub fn define(
     mut schedule: Schedule,
     definition: Definition,
     now: Timestamp,
 ) -> Result<Schedule, ScheduleError> {
     let timetable = timetable_of(&definition)?;
-    let old = schedule.definition.take().unwrap_or_default();
-    let timing = |it: &Definition| (it.expression.clone(), it.time_zone.clone());
-    let dates = |it: &Definition| (it.start_ms, it.end_ms);
-    let has_new_timing = timing(&old) != timing(&definition)
-        || (timetable.is_recurring() && dates(&old) != dates(&definition));
-    if has_new_timing && timetable.first(now.0).is_none() {
+    let (old, previous) = (schedule.definition.take(), schedule.next.take());
+    let old = old.unwrap_or_default();
+    let has_new_start = timetable.is_recurring() && old.start_ms != definition.start_ms;
+    let has_new_end = timetable.is_recurring() && old.end_ms != definition.end_ms;
+    let has_new_times = has_new_start
+        || (&old.expression, &old.time_zone) != (&definition.expression, &definition.time_zone);
+    // A client that starts a schedule "now" expects a run at that time, which has just passed.
+    let is_recent = |at_ms: &u64| has_new_start && now.ms_since(Timestamp(*at_ms)) < START_GRACE_MS;
+    let from_ms = now
+        .0
+        .min(definition.start_ms.filter(is_recent).unwrap_or(u64::MAX));
+    if (has_new_times || has_new_end) && timetable.first(from_ms).is_none() {
         return Err(ScheduleError::NeverRuns);
     }
     let last_ms = schedule.last.as_ref().map(|it| it.scheduled_at_ms);
-    let latest_ms = schedule.modified_at_ms.max(last_ms.unwrap_or(0));
+    let is_future = |at_ms: u64| at_ms > now.plus_ms(CLOCK_STEP_MS_MAX).0;
     // The pending run is wrong if it was planned while the clock was far ahead.
-    let is_from_future = latest_ms > now.plus_ms(CLOCK_STEP_MS_MAX).0;
-    let last_ms = last_ms.filter(|it| *it <= now.plus_ms(CLOCK_STEP_MS_MAX).0);
-    let plan = |time| pending(&schedule.id, &definition, &timetable, time);
-    schedule.next = if definition.is_disabled {
+    let is_from_future = is_future(schedule.modified_at_ms) || last_ms.is_some_and(is_future);
+    let is_resumed = old.is_disabled || (has_new_end && previous.is_none());
+    let time = if definition.is_disabled {
         None
-    } else if has_new_timing || old.is_disabled || is_from_future {
-        // The last run is not repeated, even if the clock has stepped back a little.
-        let first = timetable.first(now.0.max(last_ms.unwrap_or(0)));
-        let first = first.and_then(|first| match last_ms == Some(first.at_ms) {
-            true => timetable.after(first),
-            false => Some(first),
-        });
-        first.map(plan)
+    } else if has_new_times || is_resumed || is_from_future {
+        first_after(&timetable, from_ms, last_ms.filter(|it| !is_future(*it)))
     } else {
-        // A run that is being retried is tried at once, because the update may have repaired it.
-        schedule.next.take().map(|next| match next.failed_attempts {
-            0 => plan(time_of(&next)),
-            _ => PendingRun {
-                due_at_ms: now.0,
-                ..next
-            },
-        })
+        let has_ended =
+            |it: &RunTime| has_new_end && definition.end_ms.is_some_and(|end| end < it.at_ms);
+        previous.as_ref().map(time_of).filter(|it| !has_ended(it))
     };
+    schedule.next = time.map(|time| pending(&schedule.id, &definition, &timetable, time));
+    match previous.filter(|it| it.scheduled_at_ms <= now.0) {
+        Some(due) if Some(time_of(&due)) != time => {
+            let earlier = timetable_of(&old).map_or(0, |it| it.catch_up(time_of(&due), now.0, 0).1);
+            schedule.counts.get_or_insert_default().skipped += earlier + 1;
+        }
+        // A run that is being retried is tried at once, because the update may have repaired it.
+        Some(due) if due.failed_attempts > 0 => {
+            let due_at_ms = now.0;
+            schedule.next = Some(PendingRun { due_at_ms, ..due });
+        }
+        _ => {}
+    }
     schedule.definition = Some(definition);
     schedule.modified_at_ms = now.0;
     Ok(schedule)
+}
+
+/// Returns the first run from a time on. It is never the last run again, even if the clock has stepped
+/// back since that run.
+fn first_after(timetable: &Timetable, from_ms: u64, last_ms: Option<u64>) -> Option<RunTime> {
+    let first = timetable.first(from_ms.max(last_ms.unwrap_or(0)))?;
+    match last_ms == Some(first.at_ms) {
+        true => timetable.after(first),
+        false => Some(first),
+    }
 }
 
 /// Moves the pending run past those that are too old to be made up, and returns their number.
@@ -182,12 +201,14 @@ pub fn summary(schedule: &Schedule) -> Summary {
     let Some(definition) = &schedule.definition else {
         return common;
     };
+    let target = definition.target.as_ref();
     let (next, last) = (schedule.next.as_ref(), schedule.last.as_ref());
     Summary {
         is_disabled: definition.is_disabled,
         expression: definition.expression.clone(),
         time_zone: definition.time_zone.clone(),
-        target_arn: (definition.target.as_ref()).map_or_else(String::new, |it| it.arn.clone()),
+        target_arn: target.map_or_else(String::new, |it| it.arn.clone()),
+        role_arn: target.map_or_else(String::new, |it| it.role_arn.clone()),
         next_run_at_ms: next.map(|it| it.scheduled_at_ms),
         failed_attempts: next.map_or(0, |it| it.failed_attempts),
         last_run_at_ms: last.map(|it| it.scheduled_at_ms),
@@ -196,8 +217,9 @@ pub fn summary(schedule: &Schedule) -> Summary {
     }
 }
 
-pub(crate) fn token_digest(token: &str) -> Bytes {
-    Bytes::copy_from_slice(&digest(&[token.as_bytes()]))
+/// Identifies a creation. A request with the same token but other `content` is not a retry.
+pub(crate) fn token_digest(token: &str, content: &[u8]) -> Bytes {
+    Bytes::copy_from_slice(&digest(&[token.as_bytes(), &[0], content]))
 }
 
 /// Identifies a run. Consumers may store the result, so it must never change.

@@ -28,7 +28,7 @@ fn created(definition: Definition) -> Schedule {
         name: "name".to_owned(),
         id: Bytes::from_static(&[7; 16]),
         created_at_ms: START,
-        token_digest: token_digest("token"),
+        token_digest: token_digest("token", &[]),
         ..Schedule::default()
     };
     define(blank, definition, Timestamp(START)).unwrap()
@@ -71,7 +71,7 @@ fn a_schedule_that_ends_early_leaves_a_tombstone_for_its_token() {
     });
     let rest = ran(schedule.clone(), START + 1);
     assert!(summary(&rest).is_tombstone);
-    assert_eq!(rest.token_digest, token_digest("token"));
+    assert_eq!(rest.token_digest, token_digest("token", &[]));
     assert_eq!(rest.next.unwrap().due_at_ms, START + 5 * MINUTE);
     let (timetable, late) = (timetable(&schedule), Timestamp(START + 5 * MINUTE));
     assert_eq!(
@@ -107,6 +107,55 @@ fn an_update_revives_a_completed_schedule_only_for_a_new_time() {
         it.expression = "at(2030-01-01T00:01:00)".into()
     });
     assert_eq!(next(&moved), Some(START + MINUTE));
+}
+
+#[test]
+fn an_update_counts_the_due_runs_that_it_cancels() {
+    let schedule = retry(
+        created(definition("rate(1 minute)")),
+        Failure::default(),
+        Timestamp(START),
+    );
+    let skipped = |it: Schedule| it.counts.unwrap_or_default().skipped;
+    let now = START + 2 * MINUTE + 1_500;
+    assert_eq!(
+        skipped(updated(schedule.clone(), now, |it| it.is_disabled = true)),
+        3
+    );
+    let daily = |it: &mut Definition| it.expression = "cron(0 3 * * ? *)".into();
+    assert_eq!(skipped(updated(schedule.clone(), START + 1, daily)), 1);
+    let repaired = updated(schedule, now, describe);
+    assert_eq!(
+        repaired
+            .next
+            .as_ref()
+            .map(|it| (it.failed_attempts, it.due_at_ms)),
+        Some((1, now))
+    );
+    assert_eq!(skipped(repaired), 0);
+}
+
+#[test]
+fn a_new_end_date_keeps_the_rhythm_of_a_rate() {
+    let schedule = ran(created(definition("rate(5 minutes)")), START);
+    let ending = |end_ms| {
+        next(&updated(schedule.clone(), START + MINUTE, |it| {
+            it.end_ms = Some(end_ms)
+        }))
+    };
+    assert_eq!(ending(START + YEAR), Some(START + 5 * MINUTE));
+    assert_eq!(ending(START + 2 * MINUTE), None);
+}
+
+#[test]
+fn a_start_date_that_has_just_passed_gets_its_run() {
+    for (age, expected) in [(300, START - 300), (MINUTE, START + 4 * MINUTE)] {
+        let schedule = created(Definition {
+            start_ms: Some(START - age),
+            ..definition("rate(5 minutes)")
+        });
+        assert_eq!(next(&schedule), Some(expected));
+    }
 }
 
 #[test]
@@ -232,7 +281,7 @@ fn golden() {
         2a016430043805200628073201743a01754212080810011809200a280b32060a016312016d4a0e080c100d1803\
         22060a016312016d5206080e100f1810";
     assert_eq!(hex(&schedule.encode_to_vec()), expected);
-    let expected = "1201741806200728013201653a017a4201614808500a580c6003";
+    let expected = "1201741806200728013201653a017a4201614808500a580c60036a0172";
     assert_eq!(hex(&summary(&schedule).encode_to_vec()), expected);
     assert_eq!(
         hex(&execution_id(b"i", 8)),

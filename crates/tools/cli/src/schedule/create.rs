@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use squorum_admin_api::session::AuthenticationMode;
 use squorum_client::RequestError;
 use squorum_client::aws::{Service, client_token};
-use squorum_client::output::Output;
+use squorum_client::output::{Output, complain};
 use squorum_client::reference::{DEFAULT_SCHEDULE_ROLE, Kind, Reference};
 use squorum_types::duration::{parse_seconds, seconds_within};
 
@@ -114,6 +114,7 @@ pub(super) fn run(
         client.scheduler(Method::POST, &path, &input).await
     });
     created.map_err(|error| explain(error, &schedule, arn.group.name()))?;
+    arguments.warn_of_missing_queues(connection, &schedule);
     let local = first_ms.map(|at_ms| timetable.format_local(at_ms));
     let result = json!({"ScheduleArn": arn.to_string(), "NextRun": local});
     let next = (local.zip(first_ms)).map_or("none".to_owned(), |(local, ms)| upcoming(&local, ms));
@@ -123,6 +124,23 @@ pub(super) fn run(
 }
 
 impl CreateArguments {
+    /// A queue may be created after its schedule, but a missing one is more often a misspelled name.
+    fn warn_of_missing_queues(&self, connection: &Connection, schedule: &Resource) {
+        let names = self.queue.iter().chain(&self.dead_letter_queue);
+        for queue in names.filter_map(|it| schedule.neighbor(connection, it).ok()) {
+            let input = json!({"QueueName": queue.name});
+            let is_missing = connection.call(&queue, "GetQueueUrl", async |client| {
+                let found = client.sqs::<Value>("GetQueueUrl", &input).await;
+                Ok(found.is_err_and(|error| error.is_not_found()))
+            });
+            if is_missing.unwrap_or(false) {
+                complain(format!(
+                    "squorum: warning: the queue {queue} does not exist yet"
+                ));
+            }
+        }
+    }
+
     /// Returns the `Target` parameter. Bare names are in the account and region of the schedule.
     fn target(&self, connection: &Connection, schedule: &Resource) -> Result<Value, RequestError> {
         let target = match &self.queue {

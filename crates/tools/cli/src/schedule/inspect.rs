@@ -19,6 +19,7 @@ use crate::resource::{Resource, defaults};
 
 /// Maximum number of pages to fetch. A page may be empty even though more follow.
 const PAGES_MAX: usize = 10_000;
+const INPUT_CHARACTERS_MAX: usize = 1_000;
 
 #[derive(Debug, Args)]
 pub(super) struct ListArguments {
@@ -152,7 +153,12 @@ pub(super) fn show(
 
 fn definition(it: &ScheduleDetails) -> String {
     let age = duration(u64::from(it.age_max_seconds) * 1_000);
-    let window = it.window_minutes.map(|it| count(it as usize, "minute"));
+    let window = it.window_minutes.map(|it| {
+        format!(
+            "runs up to {} after it is due",
+            count(it as usize, "minute")
+        )
+    });
     labeled([
         ("ARN", Some(it.summary.arn.clone())),
         ("Description", it.description.clone()),
@@ -168,7 +174,7 @@ fn definition(it: &ScheduleDetails) -> String {
         ),
         ("Target", Some(describe_target(&it.summary.target))),
         ("Message group", it.message_group_id.clone()),
-        ("Input", it.input.clone()),
+        ("Input", it.input.as_deref().map(shortened)),
         ("Role", Some(it.role.clone())),
         (
             "Retries",
@@ -179,6 +185,13 @@ fn definition(it: &ScheduleDetails) -> String {
             it.dead_letter_queue.as_deref().map(describe_target),
         ),
     ])
+}
+
+fn shortened(input: &str) -> String {
+    match input.char_indices().nth(INPUT_CHARACTERS_MAX) {
+        Some((end, _)) => format!("{}...\n(use -o json to see all of it)", &input[..end]),
+        None => input.to_owned(),
+    }
 }
 
 fn runs(it: &ScheduleDetails) -> String {

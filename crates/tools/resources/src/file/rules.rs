@@ -45,6 +45,9 @@ pub(super) fn check(
 
 fn check_timetable(schedule: &Settings) -> Result<(), (&'static str, String)> {
     match timetable(schedule) {
+        Ok(it) if it.first(0).is_none() => {
+            Err(("expression", "the schedule would never run".to_owned()))
+        }
         Ok(_) => Ok(()),
         Err(error @ TimetableError::Expression { .. }) => Err(("expression", error.to_string())),
         Err(error @ TimetableError::Zone(_)) => Err(("time-zone", error.to_string())),

@@ -160,7 +160,13 @@ impl Subject<'_> {
         // The first time of a rate without a start date is rounded down to a second.
         let origin = &self.life.revisions[revision.origin];
         let is_bounded = origin.timing.is_recurring() && !origin.may_rewind;
-        let is_made_up = is_bounded && at_ms + 1_000 < origin.wall_ms.start;
+        // A start date of less than a minute ago still gets its run.
+        let grace_ms = if origin.timing == Timing::Rate(at_ms) {
+            MINUTE_MS
+        } else {
+            1_000
+        };
+        let is_made_up = is_bounded && at_ms + grace_ms < origin.wall_ms.start;
         require!(!is_made_up, Runs, "{run:?} precedes {origin:?}");
         Ok(())
     }
@@ -258,6 +264,7 @@ impl Subject<'_> {
             .entry(revision.origin)
             .or_insert(match revision.origin {
                 0 if matches!(timing, Timing::RateFromCreation(_)) => 0,
+                0 if matches!(timing, Timing::Rate(at_ms) if schedule.created_at_ms < at_ms + MINUTE_MS) => 0,
                 0 => omitted(schedule.created_at_ms),
                 _ => offset,
             });
