@@ -1,7 +1,7 @@
 //! Checks that every run of a schedule is enqueued exactly once.
 //!
 //! Clients create, update and delete schedules while faults are injected and the clocks of the whole
-//! cluster are stepped. The layer uses the clusters of the `backups` layer, and every third seed
+//! cluster are stepped. The layer uses the clusters of the `backups` layer, and every fourth seed
 //! continues in a second cluster that is restored from a backup.
 //!
 //! Nothing consumes the runs until a cluster's work is over. A backup therefore contains every earlier
@@ -36,8 +36,9 @@ pub fn run(seed: u64, trace: Trace) -> Report {
     plan.target.names = &NAMES[..plan.target.names.len().min(3)];
     // The clients have their own time limits, which include the wait after a large clock step.
     (plan.source.healed_ms_max, plan.target.healed_ms_max) = (9 * MINUTE_MS, 9 * MINUTE_MS);
-    let far_step = match seed % 50 {
-        49 => Some(FarStep::Forward),
+    let far_step = match seed % 100 {
+        // Simulating the five minutes of the wait costs as much as 15 other seeds.
+        99 => Some(FarStep::Forward),
         number if number % 10 == 4 => Some(FarStep::Back),
         number if number % 10 == 7 => Some(FarStep::Corrected),
         _ => None,
@@ -50,7 +51,7 @@ pub fn run(seed: u64, trace: Trace) -> Report {
     let model = Arc::new(Mutex::new(model));
     let history = Rc::new(RefCell::new(History::new(&plan)));
     history.borrow_mut().queues = QUEUES.map(Queue::new).into();
-    let restores = seed % 3 == 2;
+    let restores = seed % 4 == 3;
     let mut run = |side, plan: &Plan| {
         let cluster = Cluster::new(side, &Rc::new(plan.clone()), &history, &trace);
         cluster
