@@ -72,7 +72,9 @@ pub fn define(
         previous.as_ref().map(time_of).filter(|it| !has_ended(it))
     };
     schedule.next = time.map(|time| pending(&schedule.id, &definition, &timetable, time));
-    match previous.filter(|it| it.scheduled_at_ms <= now.0) {
+    // A one-time schedule that is disabled still runs once it is enabled.
+    let is_suspended = definition.is_disabled && !has_new_times && !timetable.is_recurring();
+    match previous.filter(|it| it.scheduled_at_ms <= now.0 && !is_suspended) {
         Some(due) if Some(time_of(&due)) != time => {
             let earlier = timetable_of(&old).map_or(0, |it| it.catch_up(time_of(&due), now.0, 0).1);
             schedule.counts.get_or_insert_default().skipped += earlier + 1;

@@ -136,6 +136,14 @@ fn an_update_counts_the_due_runs_that_it_cancels() {
 }
 
 #[test]
+fn disabling_a_due_one_time_schedule_skips_no_run() {
+    let schedule = created(definition("at(2030-01-01T00:00:00)"));
+    let schedule = disabled_and_enabled(schedule, START + 1);
+    assert_eq!(next(&schedule), Some(START));
+    assert_eq!(schedule.counts.unwrap_or_default().skipped, 0);
+}
+
+#[test]
 fn a_new_end_date_keeps_the_rhythm_of_a_rate() {
     let schedule = ran(created(definition("rate(5 minutes)")), START);
     let ending = |end_ms| {
