@@ -89,6 +89,8 @@ impl Subject<'_> {
     fn check(&self, before_restore: &[(QueueNumber, &Attempt)]) -> Check {
         for (index, (queue, run)) in self.arrivals.iter().enumerate() {
             self.check_against_earlier(*queue, run, &self.arrivals[..index])?;
+        }
+        for (_, run) in &self.arrivals {
             self.check_time(run)?;
             for (_, other) in self.arrivals.iter().chain(before_restore) {
                 let is_same_time = other.scheduled_at_ms == run.scheduled_at_ms;
@@ -260,11 +262,14 @@ impl Subject<'_> {
             true => timing.times_before(now_ms) as i64,
             false => 0,
         };
+        // A start date that passed less than a minute before the creation still gets its run.
+        let is_recent_start =
+            matches!(timing, Timing::Rate(at_ms) if schedule.created_at_ms < at_ms + MINUTE_MS);
         let expected = *offsets
             .entry(revision.origin)
             .or_insert(match revision.origin {
                 0 if matches!(timing, Timing::RateFromCreation(_)) => 0,
-                0 if matches!(timing, Timing::Rate(at_ms) if schedule.created_at_ms < at_ms + MINUTE_MS) => 0,
+                0 if is_recent_start => 0,
                 0 => omitted(schedule.created_at_ms),
                 _ => offset,
             });

@@ -34,6 +34,9 @@ pub fn run(seed: u64, trace: Trace) -> Report {
     plan.source.names = &NAMES[..3];
     plan.source.later_ms = DAY_MS + random.below(MINUTE_MS);
     plan.target.names = &NAMES[..plan.target.names.len().min(3)];
+    for cluster in [&mut plan.source, &mut plan.target] {
+        cluster.fault_phase_ms = cluster.fault_phase_ms * 3 / 4;
+    }
     // The clients have their own time limits, which include the wait after a large clock step.
     (plan.source.healed_ms_max, plan.target.healed_ms_max) = (9 * MINUTE_MS, 9 * MINUTE_MS);
     let far_step = match seed % 100 {
