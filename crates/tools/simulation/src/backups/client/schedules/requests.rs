@@ -10,6 +10,7 @@ use super::Scheduler;
 use crate::backups::schedules::model::{
     Life, MINUTE_MS, ROUTES, Reading, Revision, Timing, identify,
 };
+use crate::environment::elapsed_ms;
 use crate::oracle::Rule;
 use crate::queues::call::caller;
 
@@ -131,10 +132,13 @@ impl Scheduler {
         }
     }
 
+    /// A tombstone lasts from the earlier of the wall-clock times of the creation and the deletion. The
+    /// deletion is the earlier one if the clock has stepped back in between.
     fn is_token_valid(&self, life: usize) -> bool {
         let model = self.model();
-        model.clock.bounds_ms().end
-            < model.lives[life].revisions[0].wall_ms.start + TOKEN_LIFETIME_MS
+        let now_ms = model.clock.bounds_ms();
+        let created_ms = model.lives[life].revisions[0].wall_ms.start;
+        now_ms.end < created_ms.min(now_ms.start - elapsed_ms()) + TOKEN_LIFETIME_MS
     }
 
     async fn send_create(&mut self, life: usize, is_late: bool) -> bool {
