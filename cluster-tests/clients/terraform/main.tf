@@ -18,11 +18,12 @@ provider "aws" {
   skip_metadata_api_check = true
 
   endpoints {
-    iam    = var.endpoint
-    lambda = var.endpoint
-    sns    = var.endpoint
-    sqs    = var.endpoint
-    sts    = var.endpoint
+    iam       = var.endpoint
+    lambda    = var.endpoint
+    scheduler = var.endpoint
+    sns       = var.endpoint
+    sqs       = var.endpoint
+    sts       = var.endpoint
   }
 }
 

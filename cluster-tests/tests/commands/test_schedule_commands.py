@@ -39,7 +39,7 @@ def test_a_missing_queue_gives_a_warning(shell):
 
 def test_a_schedule_is_created_shown_listed_and_deleted(shell):
     create = ("schedule", "create", "nightly", *FAR, "--time-zone", "Europe/Berlin")
-    create = (*create, "--queue", "jobs", "--input", "a\nRuns: forged\x1b")
+    create = (*create, "--queue", "jobs", "--input", "a\nRuns: forged", "--description", "\x1b")
     assert "Next run: 2090-01-01T03:00:00+01:00 (in " in shell.run(*create)
     assert "squorum schedule delete nightly" in shell.error(*create)
 
@@ -56,8 +56,8 @@ def test_a_schedule_is_created_shown_listed_and_deleted(shell):
     arn = shell.json("schedule", "show", "default/nightly")["arn"]
     assert "add --yes" in shell.error("schedule", "delete", arn)
     assert shell.json("schedule", "delete", arn, "--yes") == {"ScheduleArn": arn}
-    for command in ("show", "delete"):
-        assert "does not exist" in shell.error("schedule", command, "nightly", "--yes")
+    assert "does not exist" in shell.error("schedule", "show", "nightly")
+    assert "does not exist" in shell.error("schedule", "delete", "nightly", "--yes")
 
 
 def test_every_flag_reaches_the_schedule(shell):
