@@ -1,4 +1,4 @@
-//! What the clients have requested and seen, and the runs that the nodes have attempted.
+//! The requests and observations of the clients, and the runs that the nodes have attempted.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
