@@ -30,6 +30,7 @@ FILES = {
 SCRUBBED = {"body", "table", "manifest", "current", "segment"}
 # The node repairs these without giving up its data.
 KEEPS_ID = {"body", "options", "id", "starts"}
+TABLES_MAX = 4
 EXPECTED = re.compile(
     "a scrub has found damage|lost acknowledged data|aborting because of a fatal error|is corrupt"
 )
@@ -82,6 +83,23 @@ def has_found_damage(overview):
     return not overview or any(has_found(node["scrub"]) for node in overview["nodes"])
 
 
+def damage_largest(node, kind, harm):
+    path = max(node.data_dir.glob(FILES[kind]), key=used_bytes)
+    HARMS[harm](path)
+    return path
+
+
+def damage_and_scrub(entry, node, kind, harm):
+    """A compaction can rewrite a table from the block cache or from its open descriptor before the
+    scrub gets there. No damage is left then, so the table that replaced it is damaged too."""
+    for _ in range(TABLES_MAX):
+        path = damage_largest(node, kind, harm)
+        overview = damage.scrub(entry, status=None)
+        if kind != "table" or path.exists() or has_found_damage(overview):
+            break
+    return overview
+
+
 @pytest.mark.parametrize(("kind", "harm", "state"), CASES)
 def test_a_damaged_file_is_repaired(start_cluster, kind, harm, state):
     cluster = start_cluster(3, shards=1)
@@ -93,13 +111,12 @@ def test_a_damaged_file_is_repaired(start_cluster, kind, harm, state):
     former = node.status()["this_node"]
     if state == "stopped":
         node.kill()
-    HARMS[harm](max(node.data_dir.glob(FILES[kind]), key=used_bytes))
-    if state == "stopped":
+        damage_largest(node, kind, harm)
         wait_until_repaired(cluster, node)
-    overview = damage.scrub(entry, status=None)
-    # A compaction may rewrite a deleted table from its open descriptor before the scrub gets there.
-    if state == "running" and kind in SCRUBBED and (kind, harm) != ("table", "deleted"):
-        assert has_found_damage(overview), overview
+        damage.scrub(entry, status=None)
+    else:
+        overview = damage_and_scrub(entry, node, kind, harm)
+        assert kind not in SCRUBBED or has_found_damage(overview), overview
     wait_until_repaired(cluster, node)
 
     node.kill()
