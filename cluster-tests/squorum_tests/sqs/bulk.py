@@ -5,10 +5,8 @@ import random
 import threading
 import time
 import zlib
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
-
-from botocore.awsrequest import AWSPreparedRequest
 
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue
@@ -17,9 +15,6 @@ WORKERS = 8
 DRAIN_VISIBILITY_SECONDS = 3600
 PROGRESS_DEADLINE_SECONDS = 180.0
 POLL_SECONDS = 0.1
-# A node uses the next partition once 32 large requests are pending for a shard.
-BURST_BATCHES = 64
-BURST_BYTES = 25_000
 
 
 def in_parallel(work: Callable[[int], None], workers: int = WORKERS) -> None:
@@ -27,33 +22,6 @@ def in_parallel(work: Callable[[int], None], workers: int = WORKERS) -> None:
     with ThreadPoolExecutor(workers) as pool:
         for done in [pool.submit(work, number) for number in range(workers)]:
             done.result()
-
-
-def send_burst(queue: Queue, prefix: str, **members: str) -> list[str]:
-    """Sends enough large batches at once to overflow the first partition, and returns their tags."""
-    tags = [[f"{prefix}-{batch}-{it}" for it in range(10)] for batch in range(BURST_BATCHES)]
-    body, barrier = body_of("", BURST_BYTES), threading.Barrier(BURST_BATCHES, timeout=60)
-
-    def with_last_byte_delayed(content: bytes) -> Iterator[bytes]:
-        yield content[:-1]
-        barrier.wait()
-        yield content[-1:]
-
-    def wait_for_others(request: AWSPreparedRequest, **_details: object) -> None:
-        # Signing and uploading take longer than a commit, so the requests would otherwise not overlap.
-        if b"attempt=1" in request.headers["amz-sdk-request"]:
-            request.body = with_last_byte_delayed(request.body)
-
-    def send(batch: int) -> None:
-        entries = [{"Id": tag, "MessageBody": tag + body, **members} for tag in tags[batch]]
-        assert not queue.send_batch(entries).get("Failed")
-
-    queue.sqs.meta.events.register("before-send", wait_for_others)
-    try:
-        in_parallel(send, BURST_BATCHES)
-    finally:
-        queue.sqs.meta.events.unregister("before-send", wait_for_others)
-    return [tag for batch in tags for tag in batch]
 
 
 def body_of(tag: str, size_bytes: int) -> str:

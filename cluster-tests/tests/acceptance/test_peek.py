@@ -11,8 +11,8 @@ import urllib.parse
 import pytest
 
 from squorum_tests.nodes.node import binary
-from squorum_tests.sqs import client
-from squorum_tests.sqs.bulk import send_all, send_burst
+from squorum_tests.sqs import client, overflow
+from squorum_tests.sqs.bulk import send_all
 from squorum_tests.sqs.queue import Queue
 
 pytestmark = pytest.mark.one_protocol
@@ -160,8 +160,7 @@ def test_pages_over_all_partitions_show_each_message_once(make_cluster):
     url = sqs.get_queue_url(QueueName="paged")["QueueUrl"]
     tags = [f"m{n}" for n in range(MESSAGES)]
     send_all(cluster.endpoints[0], Queue(sqs, url), tags)
-    # A burst overflows to further partitions.
-    large = [tag for it in range(3) for tag in send_burst(Queue(sqs, url), f"large{it}")]
+    tags += overflow.spread(cluster.nodes, cluster.nodes[0], Queue(sqs, url))
 
     for node in cluster.nodes:
         found, partitions, token = [], set(), ""
@@ -174,7 +173,7 @@ def test_pages_over_all_partitions_show_each_message_once(make_cluster):
             found += [message["Body"].split("|", 1)[0] for message in answer["messages"]]
             partitions |= {message["Partition"] for message in answer["messages"]}
             token = answer["next_token"]
-        assert sorted(found) == sorted(tags + large)
+        assert sorted(found) == sorted(tags)
         assert len(partitions) > 1
     shown = cluster.command(1, "queue", "peek", "paged", "--limit", "1000", "-o", "json")
     assert shown.returncode == 0, shown.stderr

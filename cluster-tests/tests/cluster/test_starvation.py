@@ -12,7 +12,7 @@ from squorum_tests.nodes.cluster import NODES, Cluster, on_loopback, started
 from squorum_tests.nodes.leaders import settled, wait_for_leaders
 from squorum_tests.nodes.node import Node
 from squorum_tests.programs.background import wait_for
-from squorum_tests.sqs import bulk, client
+from squorum_tests.sqs import client, overflow
 from squorum_tests.sqs.bulk import send_all, tag_of
 from squorum_tests.sqs.queue import Queue
 
@@ -20,7 +20,6 @@ from squorum_tests.sqs.queue import Queue
 pytestmark = pytest.mark.usefixtures("node")
 
 BATCH = 10
-BURSTS_MAX = 5
 BACKLOG = 50
 # A partition gets a turn within this many receives, or within the second number if all of its
 # messages belong to noisy tenants.
@@ -56,21 +55,9 @@ def create_queue(cluster: Cluster, name: str) -> tuple[Queue, int]:
     return Queue(client.sqs_of_users(cluster.endpoints[gateway]), url), gateway
 
 
-def has_messages_elsewhere(cluster: Cluster, queue: Queue, gateway: int) -> bool:
-    texts = [cluster.nodes[it].admin_get("/metrics", 20)[1] for it in cluster.others(gateway)]
-    lines = [it for it in "".join(texts).splitlines() if it.startswith("squorum_queue_messages{")]
-    return any(float(it.split()[-1]) > 0 for it in lines if f'queue="{queue.name}"' in it)
-
-
-def send_burst(cluster: Cluster, queue: Queue, gateway: int, **members: str) -> set[str]:
-    """Sends large batches concurrently until some have overflowed to the partitions of other nodes.
-    Returns the tags of the messages."""
-    tags: set[str] = set()
-    for burst in range(BURSTS_MAX):
-        tags.update(bulk.send_burst(queue, f"old-{burst}", **members))
-        if has_messages_elsewhere(cluster, queue, gateway):
-            return tags
-    raise AssertionError("the bursts did not spread the queue over its partitions")
+def send_old(cluster: Cluster, queue: Queue, gateway: int, **members: str) -> set[str]:
+    """Sends messages of which some go to the partitions of other nodes, and returns their tags."""
+    return set(overflow.spread(cluster.nodes, cluster.nodes[gateway], queue, **members))
 
 
 def consume(
@@ -90,7 +77,7 @@ def consume(
 
 def test_old_messages_are_received_despite_a_local_backlog(shared_cluster):
     queue, gateway = create_queue(shared_cluster, "local")
-    old = send_burst(shared_cluster, queue, gateway)
+    old = send_old(shared_cluster, queue, gateway)
     send_all(shared_cluster.endpoints[gateway], queue, map(str, range(BACKLOG)))
     consume(queue, old, TURN_RECEIVES, wait=1)
 
@@ -98,7 +85,7 @@ def test_old_messages_are_received_despite_a_local_backlog(shared_cluster):
 def test_polls_of_another_queue_do_not_use_up_the_turns(shared_cluster):
     queue, gateway = create_queue(shared_cluster, "interleaved")
     other = Queue(queue.sqs, queue.sqs.create_queue(QueueName="other")["QueueUrl"])
-    old = send_burst(shared_cluster, queue, gateway)
+    old = send_old(shared_cluster, queue, gateway)
     send_all(shared_cluster.endpoints[gateway], queue, map(str, range(BACKLOG)))
     consume(queue, old, TURN_RECEIVES, wait=0, between=other.receive)
 
@@ -106,6 +93,6 @@ def test_polls_of_another_queue_do_not_use_up_the_turns(shared_cluster):
 @pytest.mark.long("takes hundreds of receives, and the simulation covers the same case")
 def test_old_messages_of_a_noisy_tenant_are_received(shared_cluster):
     queue, gateway = create_queue(shared_cluster, "noisy")
-    old = send_burst(shared_cluster, queue, gateway, MessageGroupId="noisy")
+    old = send_old(shared_cluster, queue, gateway, MessageGroupId="noisy")
     send_all(shared_cluster.endpoints[gateway], queue, map(str, range(BACKLOG)))
     consume(queue, old, NOISY_TURN_RECEIVES, wait=1)

@@ -5,10 +5,10 @@ import uuid
 
 import pytest
 
-from squorum_tests.nodes.cluster import Cluster, started
+from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.large_cluster import LargeCluster
 from squorum_tests.programs.background import wait_for
-from squorum_tests.sqs import bulk, client
+from squorum_tests.sqs import bulk, client, overflow
 from squorum_tests.sqs.controls import FULL, burst_used, set_controls, through
 from squorum_tests.sqs.placed import HIGH_THROUGHPUT
 from squorum_tests.sqs.queue import Queue, code_of
@@ -18,7 +18,6 @@ from squorum_tests.sqs.topic import RAW
 from squorum_tests.workloads.dead_letters import make
 from squorum_tests.workloads.pollers import Pollers
 
-BURSTS_MAX = 10
 BACKLOG = 40
 
 
@@ -32,31 +31,6 @@ def wide_cluster(tmp_path_factory):
         assert [line for node in cluster.nodes for line in node.unexpected_errors()] == []
 
 
-def stored_by_leader(nodes, queue: Queue) -> list[float]:
-    """Returns the number of messages in the partitions that each node leads."""
-    label = f'queue="{queue.name}"'
-    texts = (node.admin_get("/metrics", 30)[1].splitlines() for node in nodes)
-    return [
-        sum(
-            float(line.split()[-1])
-            for line in lines
-            if line.startswith("squorum_queue_messages{") and label in line
-        )
-        for lines in texts
-    ]
-
-
-def spread_backlog(nodes, queue: Queue) -> None:
-    """Sends large batches at once until some have overflowed to another partition."""
-    wait_for(Cluster(nodes).is_balanced)
-    patient = Queue(client.sqs_of_users(nodes[0].endpoint), queue.url)
-    for burst in range(BURSTS_MAX):
-        bulk.send_burst(patient, f"old-{burst}")
-        if sum(count > 0 for count in stored_by_leader(nodes, queue)) > 1:
-            return
-    raise AssertionError("the bursts did not spread the queue over its partitions")
-
-
 @pytest.fixture(params=["one partition", "older backlog", "fifo partitions"])
 def backlog(request, shared_nodes, queue, unique):
     """Returns the nodes, and a queue without controls that holds at least `BACKLOG` messages."""
@@ -68,7 +42,7 @@ def backlog(request, shared_nodes, queue, unique):
     else:
         nodes, jobs = shared_nodes, queue()
     if request.param == "older backlog":
-        spread_backlog(nodes, jobs)
+        overflow.spread(nodes, nodes[0], jobs)
     else:
         bulk.send_all(nodes[0].endpoint, jobs, map(str, range(BACKLOG)), own_groups=True)
     yield nodes, jobs
