@@ -79,6 +79,17 @@ def test_plain_connections_end_once_nobody_needs_them(cluster, tmp_path):
     assert node.metric("squorum_cluster_tls_certificate_expires_at_seconds") > time.time()
 
 
+def security_gaps(node) -> str:
+    return str([it for it in node.status()["findings"] if it["code"] == "security-incomplete"])
+
+
+def test_status_reports_the_peer_port_only_if_it_is_open(node, closed_cluster):
+    """The single node has no seeds, so it does not listen on the peer port."""
+    assert "peer port" in security_gaps(closed_cluster.nodes[0])
+    assert "data directories" in security_gaps(node)
+    assert "peer port" not in security_gaps(node)
+
+
 def stranger() -> ssl.SSLContext:
     context = ssl.create_default_context()
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE

@@ -53,6 +53,8 @@ pub struct Node {
     /// The highest feature level that this binary supports.
     pub feature_level: u32,
     pub rebalance: RebalanceOptions,
+    /// Whether the node accepts connections from other nodes. A node without seeds does not.
+    pub has_peer_port: bool,
     pub peer_tls: Option<PeerTls>,
     pub(crate) stop: watch::Sender<bool>,
     pub(crate) tasks: tokio::sync::Mutex<JoinSet<()>>,

@@ -6,10 +6,20 @@ use squorum_identities::AccessState;
 /// The parts of a cluster through which someone could bypass authentication and policies.
 #[derive(Debug)]
 pub(crate) struct SecurityGaps {
-    /// Whether the peer port accepts connections without a node certificate.
-    pub(super) peer_port: bool,
+    pub(super) peer_port: PeerPort,
     /// Whether the data directories contain plaintext.
     pub(super) stored_data: bool,
+}
+
+/// Whether this node accepts peer connections without a node certificate, and why.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum PeerPort {
+    /// The port requires a certificate, or is not open.
+    Protected,
+    /// This node has a certificate, but the cluster does not require TLS yet.
+    TlsPending,
+    /// This node has no certificate.
+    Plaintext,
 }
 
 /// Returns a finding if authentication is disabled or parts of the cluster are unprotected. The
@@ -36,34 +46,36 @@ pub(crate) fn access_finding(access: AccessState, gaps: &SecurityGaps) -> Option
 }
 
 fn incomplete_finding(gaps: &SecurityGaps) -> Option<Finding> {
-    const PEER_PORT: &str = "The peer port accepts unauthenticated connections.";
-    const STORED_DATA: &str =
-        "Messages and secrets are stored in plaintext in the data directories.";
-    let (details, flags, exposed) = match (gaps.peer_port, gaps.stored_data) {
-        (false, false) => return None,
-        (true, false) => (
-            PEER_PORT.to_owned(),
-            "--cluster-tls-directory",
-            "the peer port",
-        ),
-        (false, true) => (
-            STORED_DATA.to_owned(),
-            "--master-key-file",
-            "the data directories",
-        ),
-        (true, true) => (
-            format!("{PEER_PORT} {STORED_DATA}"),
-            "--cluster-tls-directory and --master-key-file",
-            "the peer port and the data directories",
-        ),
+    let peer_port = match gaps.peer_port {
+        PeerPort::Protected => None,
+        PeerPort::TlsPending => Some((
+            "The peer port accepts unauthenticated connections until the cluster has several \
+             members and all of them have used TLS for ten seconds.",
+            "Check that the other members are running and have certificates.",
+        )),
+        PeerPort::Plaintext => Some((
+            "The peer port accepts unauthenticated connections.",
+            "Set --cluster-tls-directory on every node.",
+        )),
     };
+    let stored_data = gaps.stored_data.then_some((
+        "Messages and secrets are stored in plaintext in the data directories.",
+        "Set --master-key-file on every node.",
+    ));
+    let exposed = match (peer_port, stored_data) {
+        (None, None) => return None,
+        (Some(_), None) => "the peer port",
+        (None, Some(_)) => "the data directories",
+        (Some(_), Some(_)) => "the peer port and the data directories",
+    };
+    let (details, steps): (Vec<_>, Vec<_>) = peer_port.into_iter().chain(stored_data).unzip();
     Some(Finding::new(
         FindingKind::SecurityIncomplete,
         "authentication is enabled, but parts of the cluster are unprotected",
-        details,
+        details.join(" "),
         format!(
-            "Set {flags} on every node. Until you have done so, make sure that only the \
-             cluster's operators can access {exposed}."
+            "{} In the meantime, make sure that only the cluster's operators can access {exposed}.",
+            steps.join(" ")
         ),
     ))
 }
@@ -82,9 +94,10 @@ mod tests {
             let flags = ["--cluster-tls-directory", "--master-key-file"];
             Some(flags.map(|flag| finding.next_step.contains(flag)))
         };
-        assert_eq!(advised(false, false), None);
-        assert_eq!(advised(true, false), Some([true, false]));
-        assert_eq!(advised(false, true), Some([false, true]));
-        assert_eq!(advised(true, true), Some([true, true]));
+        assert_eq!(advised(PeerPort::Protected, false), None);
+        assert_eq!(advised(PeerPort::Protected, true), Some([false, true]));
+        assert_eq!(advised(PeerPort::TlsPending, false), Some([false, false]));
+        assert_eq!(advised(PeerPort::Plaintext, false), Some([true, false]));
+        assert_eq!(advised(PeerPort::Plaintext, true), Some([true, true]));
     }
 }

@@ -5,7 +5,7 @@ use squorum_cluster::{Finding, FindingKind};
 use squorum_peer::PeerTls;
 
 use super::NodeKeys;
-use super::access::SecurityGaps;
+use super::access::{PeerPort, SecurityGaps};
 use super::kms_findings::{self, Stage};
 
 /// `squorum status` warns about a certificate once it has fewer than this many days left.
@@ -134,8 +134,14 @@ impl Administration {
 
     /// Returns the parts of the cluster that authentication and policies do not protect.
     pub(crate) fn security_gaps(&self) -> SecurityGaps {
+        let peer_port = match self.peer_tls() {
+            _ if !self.node.has_peer_port => PeerPort::Protected,
+            Some(tls) if tls.is_required() => PeerPort::Protected,
+            Some(_) => PeerPort::TlsPending,
+            None => PeerPort::Plaintext,
+        };
         SecurityGaps {
-            peer_port: !self.peer_tls().is_some_and(PeerTls::is_required),
+            peer_port,
             stored_data: self.encryption().is_none(),
         }
     }

@@ -217,6 +217,7 @@ impl Starting {
             transport: parts.transport,
             feature_level: options.feature_level,
             rebalance: options.rebalance,
+            has_peer_port: !options.seeds.is_empty(),
             peer_tls: options.peer_tls,
             stop: self.stop,
             tasks: tokio::sync::Mutex::new(self.tasks),
