@@ -120,6 +120,18 @@ mod tests {
     }
 
     #[test]
+    fn a_shortened_reason_ends_with_an_ellipsis() {
+        let reported = |reason: &str| {
+            let mut drops = Drops::default();
+            drops.record("a".to_owned(), 1, reason, Timestamp(1), || 7);
+            drops.recent(1, Timestamp(1)).remove(0).reason
+        };
+        let longest = "é".repeat(REASON_CHARACTERS_MAX);
+        assert_eq!(reported(&longest), longest);
+        assert_eq!(reported(&format!("{longest}x")), format!("{longest}…"));
+    }
+
+    #[test]
     fn a_warning_is_due_when_the_total_doubles_or_after_a_minute() {
         let mut drops = Drops::default();
         let times = [0, 1, 2, 3, 4, 60_003, 60_004, 2 * REPORTED_MS];
