@@ -41,7 +41,7 @@ pub enum RequestError {
     /// An error response of the SQS, SNS or STS API. `code` has no namespace.
     #[error("{}", printable::line(.message))]
     Aws { code: String, message: String },
-    #[error("the node runs an older version that lacks this command; upgrade the cluster first")]
+    #[error("the node runs an older version that lacks this command; ask an upgraded node")]
     OlderNode,
     /// The command failed for a reason other than the connection or an error response.
     #[error("{0}")]
