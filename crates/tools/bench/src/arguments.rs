@@ -191,8 +191,8 @@ pub struct Arguments {
 
     /// Stop waiting for missing messages if nothing is received for this long
     ///
-    /// The default is the visibility timeout plus 5s. When draining a queue of unknown size, the
-    /// default is 3s.
+    /// The default is the visibility timeout plus 5s, and up to four times as long while receives
+    /// fail. When draining a queue of unknown size, the default is 3s.
     #[arg(long = "idle-timeout", alias = "idle")]
     #[arg(value_name = "DURATION", value_parser = parse_duration)]
     #[arg(help_heading = VERIFICATION)]

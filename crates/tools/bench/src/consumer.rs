@@ -69,6 +69,7 @@ impl<R: Receiver> Consumer<R> {
             messages.push(Received { handle, tag });
         });
         if let Err(reason) = received.await {
+            shared.last_failed_receive.set(Instant::now());
             shared.errors.borrow_mut().add(reason);
             return false;
         }

@@ -43,6 +43,7 @@ pub(crate) struct Shared {
     /// The time of the last successful send.
     pub(crate) last_accepted: Cell<Instant>,
     pub(crate) last_receive: Cell<Instant>,
+    pub(crate) last_failed_receive: Cell<Instant>,
     pub(crate) last_delete: Cell<Instant>,
     stop_producers: Cell<bool>,
     /// The time at which the consumers were asked to stop.
@@ -102,7 +103,9 @@ impl Shared {
     }
 
     fn is_idle(&self, since: Instant) -> bool {
-        self.last_receive.get().max(since).elapsed() > self.workload.idle()
+        let since_message = self.last_receive.get().max(since).elapsed();
+        let since_failure = self.last_failed_receive.get().elapsed();
+        self.workload.is_idle(since_message, since_failure)
     }
 }
 
@@ -161,6 +164,7 @@ fn share(workload: Workload, queue: String, run_id: u32) -> Result<Shared, Error
         interrupt: Interrupt::default(),
         last_accepted: Cell::new(now),
         last_receive: Cell::new(now),
+        last_failed_receive: Cell::new(now),
         last_delete: Cell::new(now),
         stop_producers: Cell::new(false),
         consumers_end_at: Cell::new(None),

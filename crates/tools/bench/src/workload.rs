@@ -51,6 +51,8 @@ const DRAIN_BACKLOG_DEFAULT: u64 = 100_000;
 /// Extra time added to the default idle timeout, because a server may delay requests during a
 /// leader election.
 const IDLE_MARGIN: Duration = Duration::from_secs(5);
+/// Failed receives extend the default idle timeout to at most this many times its length.
+const IDLE_TIMEOUTS_MAX: u32 = 4;
 const UNKNOWN_BACKLOG_IDLE_TIMEOUT: Duration = Duration::from_secs(3);
 
 impl Workload {
@@ -99,18 +101,40 @@ impl Workload {
         matches!(self.mode, Mode::Pipeline | Mode::Fifo)
     }
 
-    /// Returns the idle timeout. If nothing is received for this long, any messages that are still
-    /// missing are considered lost.
-    ///
-    /// By default, the idle timeout is longer than the visibility timeout. This is because the
-    /// response to a receive request can be lost, and the messages in that response are not
-    /// delivered again until their visibility timeout expires.
-    pub(crate) fn idle(&self) -> Duration {
+    /// Returns whether the messages that are still missing are considered lost, given the time
+    /// since a message was last received and since a receive last failed.
+    pub(crate) fn is_idle(&self, since_message: Duration, since_failure: Duration) -> bool {
         let is_unknown = self.drains_existing_messages() && self.messages.is_none();
-        self.idle.unwrap_or(if is_unknown {
-            UNKNOWN_BACKLOG_IDLE_TIMEOUT
-        } else {
-            self.visibility_timeout + IDLE_MARGIN
-        })
+        match self.idle {
+            Some(timeout) => since_message > timeout,
+            None if is_unknown => since_message > UNKNOWN_BACKLOG_IDLE_TIMEOUT,
+            None => is_overdue(self.visibility_timeout, since_message, since_failure),
+        }
+    }
+}
+
+/// A receive that fails may still have hidden messages for a visibility timeout, so every failure
+/// restarts the wait. The total wait is bounded, because the server may never recover.
+fn is_overdue(visibility: Duration, since_message: Duration, since_failure: Duration) -> bool {
+    let timeout = visibility + IDLE_MARGIN;
+    since_message.min(since_failure) > timeout || since_message > timeout * IDLE_TIMEOUTS_MAX
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn failed_receives_extend_the_wait_for_a_bounded_time() {
+        let overdue = |message, failure| {
+            let [visibility, message, failure] = [30, message, failure].map(Duration::from_secs);
+            is_overdue(visibility, message, failure)
+        };
+        assert!(!overdue(35, 100));
+        assert!(overdue(36, 100));
+        assert!(!overdue(66, 35));
+        assert!(overdue(66, 36));
+        assert!(!overdue(140, 0));
+        assert!(overdue(141, 0));
     }
 }
