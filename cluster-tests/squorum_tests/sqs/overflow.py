@@ -4,6 +4,7 @@ import threading
 from collections.abc import Iterator
 
 from botocore.awsrequest import AWSPreparedRequest
+from botocore.exceptions import ClientError
 
 from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.node import Node
@@ -21,11 +22,10 @@ BARRIER_SECONDS = 60
 
 def spread(nodes: list[Node], gateway: Node, queue: Queue, **members: str) -> list[str]:
     """Sends bursts through `gateway` until the queue has messages on the leaders of two partitions.
-    Returns the tags of the messages."""
-    patient = Queue(client.sqs_of_users(gateway.endpoint), queue.url)
+    Returns the tags of the messages, some of which a retry may have stored twice."""
     tags: list[str] = []
     for burst in range(BURSTS_MAX):
-        tags += send_burst(nodes, gateway, patient, f"old-{burst}", members)
+        tags += send_burst(nodes, gateway, queue.url, f"old-{burst}", members)
         wait_for(Cluster(nodes).is_balanced)
         if sum(count > 0 for count in stored_by_leader(nodes, queue)) > 1:
             return tags
@@ -47,12 +47,14 @@ def stored_by_leader(nodes: list[Node], queue: Queue) -> list[float]:
 
 
 def send_burst(
-    nodes: list[Node], gateway: Node, queue: Queue, prefix: str, members: dict[str, str]
+    nodes: list[Node], gateway: Node, url: str, prefix: str, members: dict[str, str]
 ) -> list[str]:
     """Completes all requests while the other nodes are paused. None can be committed then, so they
     are pending at the same time regardless of the speed of the machine."""
     tags = [[f"{prefix}-{batch}-{it}" for it in range(10)] for batch in range(BATCHES)]
     others = [node for node in nodes if node is not gateway]
+    held = Queue(client.sqs(gateway.endpoint), url)
+    patient = Queue(client.sqs_of_users(gateway.endpoint), url)
 
     def pause() -> None:
         for node in others:
@@ -77,16 +79,23 @@ def send_burst(
         sent.wait()
 
     def wait_for_others(request: AWSPreparedRequest, **_details: object) -> None:
-        if b"attempt=1" in request.headers["amz-sdk-request"]:
-            request.body = with_last_byte_delayed(request.body)
+        request.body = with_last_byte_delayed(request.body)
 
     def send(batch: int) -> None:
         entries = [
             {"Id": tag, "MessageBody": body_of(tag, BODY_BYTES), **members} for tag in tags[batch]
         ]
-        assert not queue.send_batch(entries).get("Failed")
+        try:
+            response = held.send_batch(entries)
+        except ClientError as error:
+            # On a busy machine, the pause can last until the gateway considers itself cut off.
+            if error.response["Error"]["Code"] != "ServiceUnavailable":
+                raise
+            wait_for(gateway.is_ready)
+            response = patient.send_batch(entries)
+        assert not response.get("Failed")
 
-    queue.sqs.meta.events.register("before-send", wait_for_others)
+    held.sqs.meta.events.register("before-send", wait_for_others)
     try:
         in_parallel(send, BATCHES)
     finally:

@@ -170,10 +170,11 @@ def test_pages_over_all_partitions_show_each_message_once(make_cluster):
             status, text = node.admin_get(path, timeout_seconds=30)
             assert status == 200, text
             answer = json.loads(text)
-            found += [message["Body"].split("|", 1)[0] for message in answer["messages"]]
+            found += answer["messages"]
             partitions |= {message["Partition"] for message in answer["messages"]}
             token = answer["next_token"]
-        assert sorted(found) == sorted(tags)
+        assert len({it["MessageId"] for it in found}) == len(found) == Queue(sqs, url).counters()[0]
+        assert {it["Body"].split("|", 1)[0] for it in found} == set(tags)
         assert len(partitions) > 1
     shown = cluster.command(1, "queue", "peek", "paged", "--limit", "1000", "-o", "json")
     assert shown.returncode == 0, shown.stderr
