@@ -236,6 +236,19 @@ impl Cluster {
         summaries[0]
     }
 
+    /// Waits until `leader` knows that it can transfer leadership to `follower`. A follower of a new
+    /// leader may acknowledge a heartbeat before its first entry, so both are required.
+    pub(crate) async fn wait_for_successor(&self, leader: u64, follower: u64) {
+        wait_until("the follower to acknowledge an entry", || {
+            self.group(leader).replication().iter().any(|progress| {
+                progress.node == NodeId(follower)
+                    && progress.matched_index.is_some()
+                    && progress.last_ack_age.is_some()
+            })
+        })
+        .await;
+    }
+
     /// Waits until a member has counted a snapshot, and returns how many it has installed. A snapshot
     /// is counted only after its state has become visible, so `converge` can return before that.
     pub(crate) async fn wait_for_snapshots(&self, id: u64) -> u64 {

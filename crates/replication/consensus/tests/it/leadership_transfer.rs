@@ -16,6 +16,7 @@ async fn leadership_is_transferred_to_the_target() {
         load.progress().await;
         let old = cluster.leader().await;
         let to = IDS[(IDS.iter().position(|id| *id == old).unwrap() + 1 + round % 2) % 3];
+        cluster.wait_for_successor(old, to).await;
         let begun = Instant::now();
         let group = cluster.group(old).clone();
         let transfer = tokio::spawn(async move { group.transfer_leadership(NodeId(to)).await });
@@ -58,6 +59,7 @@ async fn a_transfer_to_a_slow_disk_takes_one_election() {
     let old = cluster.leader().await;
     let term = cluster.group(old).leadership().term;
     let to = IDS.into_iter().find(|id| *id != old).unwrap();
+    cluster.wait_for_successor(old, to).await;
     // Saving a vote takes two syncs.
     cluster.log(to).slow_down(Duration::from_millis(750));
     let transferred = cluster.group(old).transfer_leadership(NodeId(to)).await;
@@ -124,11 +126,7 @@ async fn a_failed_transfer_never_leaves_two_nodes_serving() {
         let leader = cluster.leader().await;
         let to = IDS.into_iter().find(|id| *id != leader).unwrap();
         let group = cluster.group(leader).clone();
-        wait_until("the followers to respond", || {
-            let progress = group.replication();
-            progress.iter().filter(|p| p.last_ack_age.is_some()).count() == 2
-        })
-        .await;
+        cluster.wait_for_successor(leader, to).await;
         let term = group.leadership().term;
         cluster.links.cut(leader, to);
         let result = group.transfer_leadership(NodeId(to)).await;
