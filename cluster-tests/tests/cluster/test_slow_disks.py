@@ -1,9 +1,10 @@
-"""Disks that take up to half a second for a sync, on one, two or all three nodes: groups keep their
-leaders, and elect new ones when a node dies. The bar is so many syncs."""
+"""Syncs take up to half a second on one, two or all three nodes. Groups keep their leaders, unless an
+impaired node hands them over, and elect new ones within a fixed number of syncs when a node dies."""
 
 import itertools
 import shutil
 import time
+from collections import Counter
 
 import pytest
 
@@ -18,6 +19,8 @@ from squorum_tests.workloads.workload import judge, running
 MAX_ROUND_TRIP_MS, SCALE = (100, 1.0) if LONG else (400, 4.5)
 SYNC_MILLISECONDS = [10, 30, 50, 100, 250, 500] if LONG else [round(100 * SCALE)]
 SLOW_NODES = [1, 2, 3] if LONG else [3]
+# A node is impaired if its syncs take this long and the other nodes' syncs are fast.
+IMPAIRED_MILLISECONDS = 50
 # Before a node dies, and after there are leaders again.
 STEADY_SECONDS = size(4.0, 15.0)
 SYNCS_WITHOUT_LEADER_MAX = 20
@@ -30,6 +33,10 @@ pytestmark = [
     pytest.mark.timeout(600),
     pytest.mark.skipif(shutil.which("strace") is None, reason="strace is not installed"),
 ]
+
+
+def is_impaired(sync_milliseconds: int, slow_nodes: int) -> bool:
+    return slow_nodes == 1 and sync_milliseconds >= IMPAIRED_MILLISECONDS
 
 
 @pytest.fixture
@@ -47,17 +54,19 @@ def test_death_of_a_leader(cluster, figures, sync_milliseconds, slow_nodes):
     # The last one is slow only if all are.
     asked, dying = cluster.nodes[0], 2
     dead = cluster.nodes[dying].status()["this_node"]
+    impaired = asked.status()["this_node"] if is_impaired(sync_milliseconds, slow_nodes) else None
     profiles = [Profile("orders", **QUIET), Profile("payments.fifo", **QUIET)]
     with running(asked.endpoint, profiles, seed()) as workloads:
         with syncs_take(sync_milliseconds / 1000, cluster.nodes[:slow_nodes]):
-            terms = terms_of(asked)
+            groups = asked.status()["groups"]
             time.sleep(STEADY_SECONDS)
-            assert terms_of(asked) == terms, "a leader was lost, though all nodes were there"
+            assert elections_since(groups, asked) == handovers(groups, impaired)
             cluster.kill(dying)
             outage = seconds_until_led(asked, dead)
-            terms = terms_of(asked)
+            groups = asked.status()["groups"]
             time.sleep(STEADY_SECONDS)
-            assert terms_of(asked) == terms, "a leader was lost after the election"
+            # Every majority now includes the slow node, so it may keep the leaderships that it won.
+            assert elections_since(groups, asked) <= handovers(groups, impaired)
         figures.note(seconds_without_leader=round(outage, 2))
         cluster.start_node(dying)
         judge(workloads, acked_min=5, figures=figures)
@@ -66,10 +75,15 @@ def test_death_of_a_leader(cluster, figures, sync_milliseconds, slow_nodes):
 
 
 @pytest.mark.long("needs an idle machine; the consensus crate has a short form")
-@pytest.mark.parametrize("slow_nodes", SLOW_NODES)
-@pytest.mark.parametrize("sync_milliseconds", SYNC_MILLISECONDS)
+@pytest.mark.parametrize(
+    ("sync_milliseconds", "slow_nodes"),
+    [case for case in itertools.product(SYNC_MILLISECONDS, SLOW_NODES) if not is_impaired(*case)],
+)
 def test_sudden_slowness_costs_one_election_per_transfer(cluster, sync_milliseconds, slow_nodes):
-    """A new cluster moves leaderships to their preferred nodes, here while the disks are slow."""
+    """A new cluster moves leaderships to their preferred nodes, here while the disks are slow.
+
+    An impaired node receives no leaderships. The test above counts the elections of its handover.
+    """
     asked = cluster.nodes[0]
     profiles = [Profile("orders", **QUIET), Profile("payments.fifo", **QUIET)]
     with running(asked.endpoint, profiles, seed()) as workloads:
@@ -93,6 +107,17 @@ def has_preferred_leaders(node: Node) -> bool:
 
 def terms_of(node: Node) -> dict[str, int]:
     return {group["name"]: group["term"] for group in node.status()["groups"]}
+
+
+def elections_since(groups: list[dict], node: Node) -> Counter[str]:
+    """The number of terms that each group has started since the status that listed `groups`."""
+    terms = terms_of(node)
+    return Counter({group["name"]: terms[group["name"]] - group["term"] for group in groups})
+
+
+def handovers(groups: list[dict], impaired: str | None) -> Counter[str]:
+    """One election for each group that the impaired node leads."""
+    return Counter(group["name"] for group in groups if impaired and group["leader"] == impaired)
 
 
 def seconds_until_led(node: Node, dead: str) -> float:
