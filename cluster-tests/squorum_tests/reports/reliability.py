@@ -5,7 +5,7 @@ Run it with `make reliability-page`.
 
 from pathlib import Path
 
-from squorum_tests.reports.runs import Runs, read
+from squorum_tests.reports.runs import Runs, is_inconclusive, read
 from squorum_tests.reports.scenarios import SCENARIOS, Scenario
 from squorum_tests.reports.tables import fill, table
 from squorum_tests.repository import ROOT
@@ -33,8 +33,12 @@ def result(runs: Runs) -> str:
     """Links to the record of each run that failed, which contains the reason."""
     if not runs.by_test:
         return "**Not run**"
-    missed = [test for test, run in runs.by_test.items() if not run["passed"]]
-    return ", ".join(f"[**Missed**]({RUNS.name}/{test}.json)" for test in missed) or "Passed"
+    links = [
+        f"[**{'Inconclusive' if is_inconclusive(run) else 'Missed'}**]({RUNS.name}/{test}.json)"
+        for test, run in runs.by_test.items()
+        if not run["passed"]
+    ]
+    return ", ".join(links) or "Passed"
 
 
 def machines(runs: Runs) -> str:

@@ -64,6 +64,8 @@ def test_only_full_size_runs_are_reported_and_failures_are_marked(tmp_path):
     assert line_of(tmp_path, run()).endswith("| 1 | Passed | 9 kills, longest pause 1.50 s |")
     failed = line_of(tmp_path, run(passed=False, failures=["assert 2.5 <= 2"]))
     assert f"| 1 | [**Missed**](reliability/{ROW}.json) | 9 kills" in failed
+    busy = line_of(tmp_path, run(passed=False, failures=[f"AssertionError: {TOO_BUSY}"]))
+    assert f"| 1 | [**Inconclusive**](reliability/{ROW}.json) | 9 kills" in busy
 
 
 def test_the_last_run_is_kept_unless_the_machine_was_too_busy(tmp_path):
