@@ -95,7 +95,7 @@ reference: ## regenerate the pages and the OpenAPI document in docs/reference fr
 .PHONY: reliability
 reliability: export SQUORUM_LONG := 1
 reliability: export SQUORUM_REPORT_DIR := $(CURDIR)/docs/evidence/reliability
-reliability: build ## run the tests in docs/evidence/reliability.md at full size and save the results (about 90 minutes)
+reliability: build ## run the tests in docs/evidence/reliability.md at full size and save the results (about 3.5 hours)
 	@scripts/install-test-tools
 	@scripts/install-released
 	$(PYTHON) -m pytest cluster-tests --squorum-measured $(PYTEST_ARGS) || status=$$?; \
