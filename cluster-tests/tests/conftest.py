@@ -22,7 +22,9 @@ from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.topic import Topic, sns_at
 
 LOG_LINES_SHOWN = 40
-NODES: pytest.StashKey[list[Node]] = pytest.StashKey()
+# A test can use both kinds of nodes, and only its own are removed when it ends.
+SHARED_NODES: pytest.StashKey[list[Node]] = pytest.StashKey()
+OWN_NODES: pytest.StashKey[list[Node]] = pytest.StashKey()
 
 
 def pytest_configure(config):
@@ -41,7 +43,7 @@ def pytest_runtest_makereport(item):
     """A failed test shows what its nodes logged last."""
     report = yield
     if report.failed:
-        for node in item.stash.get(NODES, []):
+        for node in item.stash.get(SHARED_NODES, []) + item.stash.get(OWN_NODES, []):
             title = f"log of the node at {node.endpoint}"
             text = f"{node.log_tail(LOG_LINES_SHOWN)}\n{node.describe_process()}"
             report.sections.append((title, text))
@@ -72,7 +74,7 @@ def shared_nodes(request, tmp_path_factory):
 @pytest.fixture
 def node(request, shared_nodes):
     """A shared node. All are alive and without error lines after the test as before it."""
-    request.node.stash[NODES] = shared_nodes
+    request.node.stash[SHARED_NODES] = shared_nodes
     yield random.choice(shared_nodes)
     for node in shared_nodes:
         assert node.is_running(), f"the node died:\n{node.log_tail()}"
@@ -97,7 +99,7 @@ def remove(nodes: list[Node]) -> None:
 @pytest.fixture
 def make_node(request, tmp_path):
     """Makes nodes of the test's own. Arguments are those of `Node`, the directory excepted."""
-    nodes = request.node.stash.setdefault(NODES, [])
+    nodes = request.node.stash.setdefault(OWN_NODES, [])
 
     def make(**arguments) -> Node:
         nodes.append(Node(tmp_path / f"node{len(nodes)}", **arguments))
@@ -120,7 +122,7 @@ def make_cluster(request, tmp_path):
     reason = network.why_not_available()
     if reason is not None:
         pytest.skip(reason)
-    nodes = request.node.stash.setdefault(NODES, [])
+    nodes = request.node.stash.setdefault(OWN_NODES, [])
     with contextlib.ExitStack() as networks:
 
         def make(**more) -> Cluster:
@@ -137,7 +139,7 @@ def make_cluster(request, tmp_path):
 def make_large_cluster(request, tmp_path):
     """Creates a `LargeCluster` without starting it. With `machines`, the nodes run in that many
     network namespaces instead of on the loopback interface."""
-    nodes = request.node.stash.setdefault(NODES, [])
+    nodes = request.node.stash.setdefault(OWN_NODES, [])
     with contextlib.ExitStack() as networks:
 
         def make(count: int, machines: int = 0, **more) -> LargeCluster:
