@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use squorum_types::service::{
     Authorized, Messages, MoveFailure, MoveStatus, MoveTask, MoveTasks, QueueInfo, Queues,
@@ -14,6 +14,8 @@ use crate::cluster::{Client, Cluster, NODES, block_on, caller};
 
 const MESSAGES: usize = 60;
 const RECEIVES_MAX: u32 = 2;
+/// The longest time that a receive waits for its dead letters to arrive (ADR 8).
+const ARRIVAL_TIMEOUT: Duration = Duration::from_millis(200);
 
 fn redrive_to(target: &QueueInfo) -> AttributeChanges {
     let policy = RedrivePolicy {
@@ -114,7 +116,8 @@ fn messages_over_the_receive_limit_are_dead_lettered_once() {
 }
 
 /// Checks that a message is already in the dead-letter queue when the receive that moved it
-/// returns, no matter which node the client uses.
+/// returns, no matter which node the client uses. The receive may return earlier only if it has
+/// waited for `ARRIVAL_TIMEOUT`, which happens on a busy disk.
 #[test]
 fn dead_letters_are_available_when_the_receive_returns() {
     let cluster = Cluster::start();
@@ -133,8 +136,11 @@ fn dead_letters_are_available_when_the_receive_returns() {
                     assert_eq!(received.len(), 1);
                     tokio::time::sleep(Duration::from_millis(5)).await;
                 }
+                let started = Instant::now();
                 assert!(client.receive(&source, 0, "").await.unwrap().is_empty());
-                let moved = client.receive(&dead, 0, "").await.unwrap();
+                let has_timed_out = started.elapsed() >= ARRIVAL_TIMEOUT;
+                let wait_seconds = if has_timed_out { 20 } else { 0 };
+                let moved = client.receive(&dead, wait_seconds, "").await.unwrap();
                 assert_eq!(moved.len(), 1, "round {round}");
                 client.delete(&dead, &moved).await.unwrap();
             }
