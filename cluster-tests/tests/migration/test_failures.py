@@ -116,6 +116,21 @@ def test_failed_entries_and_lost_responses_keep_the_order(source, target, old, n
     assert_in_order(find(new, "orders.fifo"), 60, groups=3)
 
 
+def test_an_occasional_crash_of_the_source_is_retried(source, target, old, new):
+    """moto sometimes responds like this to concurrent requests."""
+    fill(create(old, "jobs"), 30)
+    receives = itertools.count()
+
+    def crashing(action, parameters, forward):
+        if action == "ReceiveMessage" and next(receives) < 2:
+            return 500, {}
+        return forward(parameters)
+
+    with proxy(source, crashing) as url:
+        assert migrate(url, target)["moved"] == 30
+    assert len(take_all(find(new, "jobs"))) == 30
+
+
 def test_a_rejected_message_stays_and_holds_back_only_its_group(source, target, old, new):
     orders = create(old, "orders.fifo")
     create(new, "orders.fifo", MaximumMessageSize="1024")

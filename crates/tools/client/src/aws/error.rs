@@ -83,12 +83,15 @@ impl CallError {
         let Some((status, code, message)) = self.response() else {
             return !matches!(self, CallError::Setup(_) | CallError::InvalidResponse(_));
         };
-        // For an action that they lack, moto crashes without an error code, and LocalStack reports an
-        // internal error.
-        let is_permanent = status == 501
-            || (status == 500 && code.is_empty())
-            || message.contains("is not enabled. Please check");
+        // For an action that they lack, moto crashes, and LocalStack reports an internal error.
+        let is_permanent =
+            status == 501 || self.is_crash() || message.contains("is not enabled. Please check");
         status == 429 || code.contains("Throttl") || (status >= 500 && !is_permanent)
+    }
+
+    /// Returns `true` for the status 500 without an error code, which indicates an unhandled exception.
+    pub(super) fn is_crash(&self) -> bool {
+        matches!(self.response(), Some((500, "", _)))
     }
 
     /// Converts the error of a request to `address` into the error of a command.

@@ -42,6 +42,8 @@ use crate::transport::percent_encode;
 const WAIT_SECONDS_MAX: u64 = 20;
 const BACKOFF_MIN: Duration = Duration::from_millis(50);
 const BACKOFF_MAX: Duration = Duration::from_secs(2);
+/// moto always crashes on an action that it lacks, but only occasionally on concurrent requests.
+const CRASH_RETRIES_MAX: u32 = 3;
 const FORM: &str = "application/x-www-form-urlencoded; charset=utf-8";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -224,19 +226,26 @@ impl Client {
         let request = request
             .map_err(|error| CallError::Setup(format!("cannot build the request: {error}")))?;
         let (deadline, mut backoff) = (Instant::now() + self.retry_for, BACKOFF_MIN);
+        let mut crashes = 0;
         loop {
             let response = self.transport.send(service, request.clone(), wait).await;
             let body = response.and_then(|response| match error::reported_by(&response) {
                 Some(error) => Err(error),
                 None => Ok(response.into_body()),
             });
-            match body {
-                Err(error) if error.is_transient() && Instant::now() + backoff < deadline => {
-                    sleep(backoff).await;
-                    backoff = BACKOFF_MAX.min(backoff * 2);
+            let can_retry = match &body {
+                Ok(_) => false,
+                Err(error) if error.is_crash() => {
+                    crashes += 1;
+                    crashes <= CRASH_RETRIES_MAX
                 }
-                result => return result,
+                Err(error) => error.is_transient(),
+            };
+            if !can_retry || Instant::now() + backoff >= deadline {
+                return body;
             }
+            sleep(backoff).await;
+            backoff = BACKOFF_MAX.min(backoff * 2);
         }
     }
 }
