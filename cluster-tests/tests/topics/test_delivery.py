@@ -7,6 +7,7 @@ import pytest
 
 from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.load import load
+from squorum_tests.nodes.stored import receive_exactly
 from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.queue import Queue, md5, sha256
@@ -123,9 +124,8 @@ def test_deduplication_by_content_and_by_group(fifo_topic, fifo):
         for n, group in enumerate("ggh")
     ]
     assert ids[0] == ids[1] != ids[2]
-    assert [it["Attributes"]["MessageDeduplicationId"] for it in inbox.receive()] == [
-        sha256("Test")
-    ] * 2
+    received = receive_exactly(inbox, 2)
+    assert [it["Attributes"]["MessageDeduplicationId"] for it in received] == [sha256("Test")] * 2
 
 
 @pytest.mark.sns("12.3 12.11-12")
