@@ -117,7 +117,7 @@ def test_failed_entries_and_lost_responses_keep_the_order(source, target, old, n
 
 
 def test_an_occasional_crash_of_the_source_is_retried(source, target, old, new):
-    """moto sometimes responds like this to concurrent requests."""
+    """moto occasionally responds to a valid receive with the status 500 and no error code."""
     fill(create(old, "jobs"), 30)
     receives = itertools.count()
 

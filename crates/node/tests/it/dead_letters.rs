@@ -116,8 +116,8 @@ fn messages_over_the_receive_limit_are_dead_lettered_once() {
 }
 
 /// Checks that a message is already in the dead-letter queue when the receive that moved it
-/// returns, no matter which node the client uses. The receive may return earlier only if it has
-/// waited for `ARRIVAL_TIMEOUT`, which happens on a busy disk.
+/// returns, no matter which node the client uses. The message may arrive later only if the receive
+/// has waited for `ARRIVAL_TIMEOUT`, which can happen on a busy disk.
 #[test]
 fn dead_letters_are_available_when_the_receive_returns() {
     let cluster = Cluster::start();

@@ -42,7 +42,8 @@ use crate::transport::percent_encode;
 const WAIT_SECONDS_MAX: u64 = 20;
 const BACKOFF_MIN: Duration = Duration::from_millis(50);
 const BACKOFF_MAX: Duration = Duration::from_secs(2);
-/// moto always crashes on an action that it lacks, but only occasionally on concurrent requests.
+/// moto occasionally crashes on a valid request. There are few retries, because it also crashes on
+/// every action that it lacks.
 const CRASH_RETRIES_MAX: u32 = 3;
 const FORM: &str = "application/x-www-form-urlencoded; charset=utf-8";
 
