@@ -375,13 +375,15 @@ def filters(make: Requests) -> Cases:
 
 
 def admin(make: Requests) -> Cases:
-    keys = tuple((f"set.k:{number}", "") for number in range(4_000))
+    """Most inputs are just below the limits of 4,096 JSON values and 1,024 query parameters."""
+    keys = tuple((f"set.k:{number}", "") for number in range(1_000))
     question = (("anonymous", ""), ("action", "SendMessage"), ("queue", "plain"), *keys)
     return {
         "small objects": (413, lambda: make.admin("/nodes", '{"x":' + array("[0]", MESSAGE) + "}")),
-        "short body": (400, lambda: make.admin("/nodes", '{"x":' + array("[0]", 16_000) + "}")),
-        "nested arrays": (400, lambda: make.admin("/nodes", nested("[", "]", 16_000))),
-        "query": (400, lambda: make.admin("/policy/explain", query=(("a", ""),) * 20_000)),
+        "short body": (400, lambda: make.admin("/nodes", '{"x":' + array("[0]", 8_000) + "}")),
+        "nested arrays": (400, lambda: make.admin("/nodes", nested("[", "]", 8_000))),
+        "query": (400, lambda: make.admin("/policy/explain", query=(("a", ""),) * 1_000)),
+        "long query": (414, lambda: make.admin("/policy/explain", query=(("a", ""),) * 20_000)),
         "condition keys": (200, lambda: make.admin("/policy/explain", query=question)),
     }
 

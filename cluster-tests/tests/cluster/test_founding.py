@@ -5,6 +5,7 @@ import time
 
 import pytest
 
+from squorum_tests.nodes.node import START_DEADLINE_SECONDS
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue
@@ -52,7 +53,8 @@ def test_any_order_with_the_last_one_late(make_cluster, order):
 
     late.start()
     for node in early:
-        node.wait_until_ready()
+        # The deadline counts from the start of the process, so it must include the wait above.
+        node.wait_until_ready(LATE_SECONDS + START_DEADLINE_SECONDS)
     use(cluster, "first")
     assert len({node.status()["cluster_id"] for node in cluster.nodes}) == 1
     assert len({node.status()["this_node"] for node in cluster.nodes}) == 3
