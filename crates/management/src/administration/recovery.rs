@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::Administration;
 use futures::future::try_join_all;
+use squorum_meta::ClusterMembership;
 use squorum_meta::command::PlacementChange;
 use squorum_meta::plan::{self, RecoveryPlan, Survivor};
 use squorum_proto::gateway::{InspectSurvivorRequest, SurvivorState};
@@ -76,22 +77,12 @@ impl Administration {
     /// Returns the members that respond, and the plan that follows from that.
     async fn observe_and_plan(&self) -> Result<(BTreeSet<NodeId>, RecoveryPlan), RecoveryError> {
         let membership = self.confirmed_placement().await?;
-        let members = membership
-            .members
-            .iter()
-            .map(|member| member.node)
-            .collect();
-        let reports = self.node.members.new_reports(&members).await;
-        let up = BTreeSet::from_iter(reports.keys().copied());
-        // A member that others can reach is only cut off from this node.
-        let others = reports
-            .values()
-            .filter(|it| it.node != self.node.members.node_id());
-        let mut reached = others.flat_map(|report| &report.reachable_members);
-        if let Some(node) = reached.find(|it| !up.contains(it) && membership.member(**it).is_some())
-        {
-            return Err(RecoveryError::IsAlive(*node));
-        }
+        let up = match self.responding_members(&membership).await {
+            Ok(up) => up,
+            // The reports may still list a member that has only just failed as reachable. The first
+            // poll has waited for the liveness timeout, so the reports of a second poll do not.
+            Err(_) => self.responding_members(&membership).await?,
+        };
         let placement = &membership.placement;
         let mut replicas = Vec::new();
         for (shard, placed) in placement.shards() {
@@ -113,6 +104,25 @@ impl Administration {
         let hosts = &membership.active_set() & &up;
         let plan = plan::recovery(placement, &up, &hosts, &survivors);
         Ok((up, plan))
+    }
+
+    /// Polls the members and returns those that respond. Fails if another member can reach one that
+    /// does not respond, because that member is only cut off from this node.
+    async fn responding_members(
+        &self,
+        membership: &ClusterMembership,
+    ) -> Result<BTreeSet<NodeId>, RecoveryError> {
+        let members = BTreeSet::from_iter(membership.members.iter().map(|member| member.node));
+        let reports = self.node.members.new_reports(&members).await;
+        let up = BTreeSet::from_iter(reports.keys().copied());
+        let others = reports
+            .values()
+            .filter(|it| it.node != self.node.members.node_id());
+        let mut reached = others.flat_map(|report| &report.reachable_members);
+        match reached.find(|it| members.contains(it) && !up.contains(it)) {
+            Some(node) => Err(RecoveryError::IsAlive(*node)),
+            None => Ok(up),
+        }
     }
 
     async fn survivor(
