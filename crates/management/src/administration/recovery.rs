@@ -83,9 +83,8 @@ impl Administration {
             // poll has waited for the liveness timeout, so the reports of a second poll do not.
             Err(_) => self.responding_members(&membership).await?,
         };
-        let placement = &membership.placement;
         let mut replicas = Vec::new();
-        for (shard, placed) in placement.shards() {
+        for (shard, placed) in membership.placement.shards() {
             if plan::may_need_recovery(placed, &up) {
                 let keepers = up.iter().filter(|node| !placed.is_surplus(**node));
                 replicas.extend(keepers.map(|node| (shard, *node)));
@@ -101,8 +100,7 @@ impl Administration {
         {
             survivors.entry(*shard).or_default().extend(survivor);
         }
-        let hosts = &membership.active_set() & &up;
-        let plan = plan::recovery(placement, &up, &hosts, &survivors);
+        let plan = plan::recovery(&membership, &up, &survivors);
         Ok((up, plan))
     }
 

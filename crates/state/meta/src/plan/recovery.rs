@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use squorum_types::{NodeId, ShardId};
 
 use crate::command::{RecoverShards, ShardRestart};
-use crate::{GroupPlacement, Placement};
+use crate::{ClusterMembership, GroupPlacement};
 
 /// A replica that has data and is on a running node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub struct Survivor {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShardRecovery {
     pub restart: ShardRestart,
-    /// The shard's holders that are down.
+    /// The members that hold the shard and are down.
     pub lost: BTreeSet<NodeId>,
     /// The replica that the shard continues from, or `None` if it restarts empty.
     pub survivor: Option<Survivor>,
@@ -59,14 +59,18 @@ pub fn may_need_recovery(shard: &GroupPlacement, up: &BTreeSet<NodeId>) -> bool 
 
 /// Plans the recovery of every shard that cannot elect a leader among the nodes that are `up`.
 ///
-/// A shard without a survivor goes to the node among `hosts` that holds the fewest groups. It is
-/// left out if `hosts` is empty.
+/// A shard without a survivor goes to the active member that is up and holds the fewest groups. It
+/// is left out if there is no such member.
 pub fn recovery(
-    placement: &Placement,
+    membership: &ClusterMembership,
     up: &BTreeSet<NodeId>,
-    hosts: &BTreeSet<NodeId>,
     survivors: &BTreeMap<ShardId, Vec<Survivor>>,
 ) -> RecoveryPlan {
+    let placement = &membership.placement;
+    let hosts = &membership.active_set() & up;
+    // A node that an earlier recovery removed remains a holder until its groups have moved.
+    let members = BTreeSet::from_iter(membership.members.iter().map(|it| it.node));
+    let down = &members - up;
     let mut plan = RecoveryPlan::default();
     for (shard, placed) in placement.shards() {
         let survivors = survivors.get(&shard).map_or(&[][..], Vec::as_slice);
@@ -91,7 +95,7 @@ pub fn recovery(
                     version,
                     node,
                 },
-                lost: &placed.holders - up,
+                lost: &placed.holders & &down,
                 survivor: best.cloned(),
             });
         }

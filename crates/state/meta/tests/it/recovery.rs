@@ -29,9 +29,9 @@ fn survivor(node: u64, last: (u64, u64)) -> Survivor {
 }
 
 fn plan<const N: usize>(fixture: &Fixture, up: [u64; N], survivors: &[Survivor]) -> RecoveryPlan {
-    let placement = read::membership(&fixture.store).unwrap().placement;
+    let membership = read::membership(&fixture.store).unwrap();
     let survivors = [(GROUP.shard().unwrap(), survivors.to_vec())].into();
-    plan::recovery(&placement, &nodes(up), &nodes(up), &survivors)
+    plan::recovery(&membership, &nodes(up), &survivors)
 }
 
 #[test]
@@ -119,6 +119,23 @@ fn a_recovery_removes_the_lost_nodes_and_takes_effect_once() {
         .change(settle(GROUP, 3, group.settled_index + 5))
         .unwrap();
     assert_eq!(fixture.group(GROUP).restart_node, None);
+}
+
+#[test]
+fn a_second_recovery_does_not_list_the_nodes_that_the_first_removed() {
+    let mut fixture = cluster();
+    let survivors = [survivor(3, (2, 9))];
+    let first = plan(&fixture, [1, 2, 3], &survivors).command();
+    fixture.change(PlacementChange::Recover(first)).unwrap();
+
+    // Node 2 fails before the other shards have moved away from node 4.
+    let second = plan(&fixture, [1, 3], &survivors);
+    assert_eq!(second.lost(), nodes([2]));
+    fixture
+        .change(PlacementChange::Recover(second.command()))
+        .unwrap();
+    let membership = read::membership(&fixture.store).unwrap();
+    assert_eq!(membership.active_set(), nodes([1, 3]));
 }
 
 #[test]
