@@ -36,9 +36,14 @@ const DEFINITIONS: [(&str, &[&str]); 4] = [
     ),
 ];
 const NODE_SETTINGS: [&str; 4] = ["\ndata-dir", "\nlisten", "\nseeds", "\nadmin-listen"];
+/// A larger file is not examined, because the search would delay its error by seconds.
+const EXAMINED_BYTES_MAX: usize = 2 << 20;
 
 /// Explains what to do with a file that is not a valid resources file, if its format is known.
 pub(super) fn advice(text: &str) -> Option<String> {
+    if text.len() > EXAMINED_BYTES_MAX {
+        return None;
+    }
     let lines = text.lines().map(str::trim_start);
     let lines = lines.filter(|line| !line.starts_with('#') && !line.starts_with("//"));
     let code = String::from_iter(lines.flat_map(|line| ["\n", line]));
