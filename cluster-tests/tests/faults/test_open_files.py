@@ -26,7 +26,7 @@ def enough_descriptors():
 
 
 @contextlib.contextmanager
-def connections(port: int, request: bytes = REQUEST) -> Iterator[list[socket.socket]]:
+def connections(port: int, request: bytes = b"") -> Iterator[list[socket.socket]]:
     """The kernel must accept all of them, also those that the node does not serve yet."""
     with contextlib.ExitStack() as stack:
         opened = []
@@ -46,7 +46,7 @@ def test_the_soft_limit_is_raised(make_node):
     node.under = ("prlimit", "--nofile=1024:4096")
     node.start()
     assert resource.prlimit(node.pid, resource.RLIMIT_NOFILE) == (4096, 4096)
-    with connections(node.port) as opened:
+    with connections(node.port, REQUEST) as opened:
         assert all(connection.recv(5) == b"HTTP/" for connection in opened)
 
 
@@ -62,7 +62,9 @@ def test_storage_has_descriptors_while_every_port_is_full(make_node):
     sqs = client.sqs(node.endpoint)
     url = sqs.create_queue(QueueName="jobs")["QueueUrl"]
     tables = set(node.data_dir.glob("state/*.sst"))
-    with connections(node.port), connections(node.admin_port), connections(peer_port, b""):
+    # The connections send nothing. A full port may close every connection that has a pending request
+    # after answering it, and would then no longer be full.
+    with connections(node.port), connections(node.admin_port), connections(peer_port):
         wait_for(lambda: open_files(node) > allowed)
         # The connection of `sqs` is older than the others. A checkpoint creates a file.
         for _ in range(8):
