@@ -17,7 +17,8 @@
 //!
 //! When disk space is low, checkpoints run more often, and the log retains only the entries that
 //! are still being sent to followers. The store also reclaims the space of deleted messages
-//! immediately. The log retains no entries at all while one of its segments is damaged.
+//! immediately. While one of the log's segments is damaged, the log retains only the entries that a
+//! follower needs to catch up after a snapshot.
 
 mod history;
 mod start;

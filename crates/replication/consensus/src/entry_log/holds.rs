@@ -77,16 +77,25 @@ impl Holds {
         }
     }
 
-    /// Records that the follower's log matches the leader's up to `index`.
-    pub(crate) fn matched(&self, follower: NodeId, index: u64) {
-        let holds = &mut self.0.lock().holds;
-        if let Some(hold) = holds.get_mut(&follower)
-            && hold.until.is_some()
-            && index > hold.index
-        {
-            hold.index = index;
-            hold.until = Some(Instant::now() + LINGER);
-        }
+    /// Advances the holds of followers that have installed their snapshots.
+    ///
+    /// `matched_index` must return the index up to which a follower's log matches ours, or `None` if
+    /// this node no longer replicates to it. Such a follower gets its entries from another leader
+    /// or has left the group, so its hold is released.
+    pub(crate) fn advance(&self, matched_index: impl Fn(NodeId) -> Option<u64>) {
+        self.0.lock().holds.retain(|follower, hold| {
+            if hold.until.is_none() {
+                return true;
+            }
+            let Some(index) = matched_index(*follower) else {
+                return false;
+            };
+            if index > hold.index {
+                hold.index = index;
+                hold.until = Some(Instant::now() + LINGER);
+            }
+            true
+        });
     }
 
     /// Returns how far the log can be purged without removing entries that are being held for a
@@ -160,12 +169,23 @@ mod tests {
         first.installed();
         drop(first);
         tokio::time::advance(LINGER / 2).await;
-        holds.matched(NodeId(1), 9);
+        holds.advance(|_| Some(9));
         assert_eq!(lowest(&holds, 12), Some(10));
-        holds.matched(NodeId(1), 11);
+        holds.advance(|_| Some(11));
         tokio::time::advance(LINGER - Duration::from_secs(1)).await;
         assert_eq!(lowest(&holds, 12), Some(11));
         tokio::time::advance(Duration::from_secs(1)).await;
+        assert_eq!(lowest(&holds, 12), None);
+    }
+
+    #[test]
+    fn a_hold_ends_when_the_node_stops_replicating_to_the_follower() {
+        let holds = Arc::new(Holds::default());
+        holds.begin(NodeId(1), 10).installed();
+        holds.begin(NodeId(2), 11).installed();
+        holds.advance(|follower| (follower == NodeId(2)).then_some(0));
+        assert_eq!(lowest(&holds, 12), Some(11));
+        holds.advance(|_| None);
         assert_eq!(lowest(&holds, 12), None);
     }
 

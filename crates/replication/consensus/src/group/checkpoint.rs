@@ -108,9 +108,11 @@ impl RaftGroup {
             .min(durable);
         let held_min = kept.saturating_mul(HELD_FACTOR).max(HELD_BYTES_MIN);
         let holds = &self.inner.log.holds;
-        for replica in self.replication() {
-            holds.matched(replica.node, replica.matched_index.unwrap_or(0));
-        }
+        let replicas = self.replication();
+        holds.advance(|follower| {
+            let replica = replicas.iter().find(|it| it.node == follower)?;
+            Some(replica.matched_index.unwrap_or(0))
+        });
         let held = holds.lowest(held_min, |bytes| appended.index_before_last(bytes));
         Some(held.map_or(upto, |held| held.min(upto)))
     }
