@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
 
-use futures::StreamExt;
+use futures::{FutureExt, StreamExt};
 use squorum_peer::{Dialer, HANDSHAKES_MAX, PeerTls, TcpDialer, accept, accept_tls};
 use squorum_tls::{CertificateAuthority, NodeIdentity};
 use time::OffsetDateTime;
@@ -106,9 +106,15 @@ async fn a_stalled_handshake_is_evicted_for_a_new_connection() {
     let mut incoming = accept_tls(listener, two, 1).boxed();
     let mut non_member = TcpDialer.dial(&address).await.unwrap();
     non_member.write_all(&[22, 3]).await.unwrap();
+    // Let the server accept the stalled connection, and then let its grace period pass.
+    for _ in 0..10 {
+        tokio::task::yield_now().await;
+        assert!(incoming.next().now_or_never().is_none());
+    }
+    tokio::time::advance(Duration::from_millis(500)).await;
     // Use a timeout that is shorter than the handshake timeout. Timers fire in order, so if the
     // connection is closed before our timeout expires, the server must have evicted it.
-    let closed = tokio::time::timeout(Duration::from_millis(1_900), non_member.read_u8());
+    let closed = tokio::time::timeout(Duration::from_millis(1_400), non_member.read_u8());
     let (closed, dialled, accepted) = tokio::join!(closed, one.dial(&address), incoming.next());
     assert!(closed.unwrap().is_err());
     assert!(dialled.is_ok() && accepted.unwrap().is_ok());
