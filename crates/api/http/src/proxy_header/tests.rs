@@ -104,6 +104,7 @@ fn invalid_headers_are_rejected_immediately() {
             b"PROXY TCP4 10.0.0.1 10.0.0.2 80 81 82\r\n".to_vec(),
             "malformed",
         ),
+        ("PROXY TCP4 10.0.0.1\ré\n".into(), "malformed"),
         ([b"PROXY UNKNOWN ", &[b'a'; 100][..]].concat(), "too long"),
         (binary(&[0x21, 0x11, 0x10, 0]), "too long"),
         (binary(&[0x11, 0x11, 0, 0]), "malformed"),

@@ -29,7 +29,9 @@ fn header(line: &str) -> Option<ProxyHeader> {
     if line.starts_with("PROXY UNKNOWN ") && line.ends_with("\r\n") {
         return Some(ProxyHeader::Unknown);
     }
-    let parsed = Header::try_from(line).ok()?;
+    // Pass bytes, because `ppp` panics on a string in which a multibyte character follows the
+    // carriage return.
+    let parsed = Header::try_from(line.as_bytes()).ok()?;
     if parsed.header.len() != line.len() {
         return None;
     }
