@@ -59,9 +59,8 @@ def main() -> int:
             case _:
                 plan = plans.long(pytest, list(dict.fromkeys(arguments.areas or AREAS)))
         results = runner.run(plan.stages)
-        skipped = summary.skipped_tests(Path(reports))
+        text = summary.render(plan, results, Path(reports), time.monotonic() - started)
         selection_was_empty = summary.selection_was_empty(Path(reports))
-    text = summary.render(plan, results, skipped, time.monotonic() - started)
     print(text, flush=True)
     # The directory is missing if the run ended before anything was compiled.
     with contextlib.suppress(FileNotFoundError):

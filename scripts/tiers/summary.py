@@ -1,4 +1,4 @@
-"""The summary at the end of a tier: the time of each step, and what was skipped and why."""
+"""The summary at the end of a tier: the time of each step, and what was skipped or failed and why."""
 
 from collections import Counter
 from collections.abc import Iterator
@@ -7,6 +7,9 @@ from xml.etree import ElementTree
 
 from plans import Plan
 from runner import Result
+
+FAILURES_SHOWN = 20
+ERROR_CHARACTERS_SHOWN = 400
 
 
 def selected_tests(reports: Path) -> Iterator[ElementTree.Element]:
@@ -34,9 +37,20 @@ def skipped_tests(reports: Path) -> Counter[tuple[str, str]]:
     return counts
 
 
-def render(
-    plan: Plan, results: list[Result], skipped: Counter[tuple[str, str]], seconds: float
-) -> str:
+def failure_lines(reports: Path) -> list[str]:
+    """Lists the failed cluster tests, each with the beginning of its error."""
+    failures = [
+        f"{case.get('classname', '').removeprefix('tests.')}::{case.get('name')}: "
+        + " ".join(problem.get("message", "").split())[:ERROR_CHARACTERS_SHOWN]
+        for case in selected_tests(reports)
+        for problem in (*case.findall("failure"), *case.findall("error"))
+    ]
+    if len(failures) > FAILURES_SHOWN:
+        failures[FAILURES_SHOWN:] = [f"and {len(failures) - FAILURES_SHOWN} more"]
+    return failures
+
+
+def render(plan: Plan, results: list[Result], reports: Path, seconds: float) -> str:
     lines = ["", "==> Summary", f"{'minutes':>9}  {'result':<10} step"]
     by_step = {result.step.name: result for result in results}
     for stage in plan.stages:
@@ -49,9 +63,13 @@ def render(
                 lines.append(f"{'':9}  {'unfinished':<10} {name}")
     lines += [f"{seconds / 60:9.1f}  {'':<10} total", ""]
 
-    omissions = [*plan.left_out, *skip_lines(skipped)]
+    omissions = [*plan.left_out, *skip_lines(skipped_tests(reports))]
     lines.append("Skipped:" if omissions else "No test was skipped.")
-    return "\n".join(lines + [f"  - {omission}" for omission in omissions])
+    lines += [f"  - {omission}" for omission in omissions]
+    # Failures come last, because a CI service may keep only the end of the output.
+    if failures := failure_lines(reports):
+        lines += ["", "Failed:", *(f"  - {failure}" for failure in failures)]
+    return "\n".join(lines)
 
 
 def skip_lines(skipped: Counter[tuple[str, str]]) -> list[str]:

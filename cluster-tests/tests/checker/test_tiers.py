@@ -1,5 +1,6 @@
 """The test tiers omit no test and hide no failure."""
 
+import subprocess
 import sys
 
 from squorum_tests.repository import ROOT
@@ -8,6 +9,7 @@ sys.path.insert(0, str(ROOT / "scripts/tiers"))
 
 from areas import AREAS, TESTS, selection
 from runner import Stage, Step, all_passed, run
+from summary import failure_lines
 
 PASS, FAIL = Step("pass", ["true"]), Step("fail", ["false"])
 LATER = Step("later", ["true"])
@@ -52,3 +54,16 @@ def test_a_failure_ends_the_run():
 def test_a_failure_in_the_background_fails_the_run():
     stages = [Stage([PASS], background=[FAIL]), Stage([LATER])]
     assert outcomes(stages) == (False, {"pass": True, "fail": False})
+
+
+def test_the_summary_names_each_failed_test_and_its_error(tmp_path):
+    (tmp_path / "test_a.py").write_text(
+        "def test_passes(): pass\n"
+        "def test_fails(): raise ValueError('first\\nsecond')\n"
+        "def test_cannot_start(missing_fixture): pass\n"
+    )
+    command = [sys.executable, "-m", "pytest", "--junitxml=report.xml"]
+    subprocess.run(command, cwd=tmp_path, capture_output=True, check=False)
+    failure, error = failure_lines(tmp_path)
+    assert failure == "test_a::test_fails: ValueError: first second"
+    assert error.startswith("test_a::test_cannot_start: failed on setup")
