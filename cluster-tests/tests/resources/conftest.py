@@ -1,7 +1,5 @@
 """The tests share one node, and each works in a region of its own."""
 
-import itertools
-
 import pytest
 
 from squorum_tests.nodes.cluster import started
@@ -10,7 +8,9 @@ from squorum_tests.programs.resources import User
 from squorum_tests.programs.web_endpoint import WebEndpoint
 from squorum_tests.sqs import access_keys
 
-REGIONS = (f"eu-west-{number}" for number in itertools.count(1))
+# The node must list these regions, because it otherwise limits the number that are not AWS regions.
+REGIONS = [f"eu-west-{number}" for number in range(1, 200)]
+UNUSED_REGIONS = iter(REGIONS)
 
 
 @pytest.fixture(scope="session")
@@ -32,7 +32,8 @@ def function(web):
 
 @pytest.fixture(scope="session")
 def shared_nodes(tmp_path_factory, web, function):
-    node = Node(tmp_path_factory.mktemp("shared"), arguments=(*function, "--push-allow", web.url))
+    arguments = (*function, "--push-allow", web.url, "--allowed-regions", ",".join(REGIONS))
+    node = Node(tmp_path_factory.mktemp("shared"), arguments=arguments)
     node.found_closed()
     with started(node) as nodes:
         yield nodes
@@ -40,10 +41,10 @@ def shared_nodes(tmp_path_factory, web, function):
 
 @pytest.fixture
 def user(node, tmp_path):
-    return User(tmp_path, node.endpoint, access_keys.ROOT, next(REGIONS))
+    return User(tmp_path, node.endpoint, access_keys.ROOT, next(UNUSED_REGIONS))
 
 
 @pytest.fixture
 def other_user(node, tmp_path):
     key = access_keys.root_of(access_keys.OTHER_ACCOUNTS[0])
-    return User(tmp_path, node.endpoint, key, next(REGIONS))
+    return User(tmp_path, node.endpoint, key, next(UNUSED_REGIONS))
