@@ -139,7 +139,7 @@ def test_status_explains_a_lost_majority_to_a_caller_with_an_access_key(
     cluster.kill(1, 2)
     wait_for(lambda: "reach a majority" in cluster.nodes[0].admin_get("/health/ready")[1])
     status = cluster.command(0, "status")
-    # The node includes the details only while its copy of the access keys is still recent enough.
+    # Both the full report and the short one for a key that cannot be verified have this headline.
     assert status.stdout.startswith("UNAVAILABLE: "), status.stdout + status.stderr
     assert "majority" in status.stdout
     assert status.returncode == 2

@@ -8,7 +8,7 @@ from squorum_tests.programs.resources import User
 from squorum_tests.programs.web_endpoint import WebEndpoint
 from squorum_tests.sqs import access_keys
 
-# The node must list these regions, because it otherwise limits the number that are not AWS regions.
+# Most of these are not AWS regions. Without --allowed-regions, IAM users may use only 16 such regions.
 REGIONS = [f"eu-west-{number}" for number in range(1, 200)]
 UNUSED_REGIONS = iter(REGIONS)
 
