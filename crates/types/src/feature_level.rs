@@ -5,7 +5,7 @@
 //! reaches that level. See `FeatureLevel` in `squorum-meta` for how the cluster's level is raised.
 
 /// The highest feature level that this build supports. Level 1 is the first release.
-pub const FEATURE_LEVEL: u32 = 17;
+pub const FEATURE_LEVEL: u32 = 18;
 
 /// A behaviour that the cluster enables when it reaches a feature level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -108,6 +108,8 @@ pub enum Feature {
     SavedJobStates,
     /// Shards store named messages, and the metadata group stores schedule groups.
     Schedules,
+    /// Receipt handles consist only of letters and digits. An older node would reject such a handle.
+    AlphanumericHandles,
 }
 
 impl Feature {
@@ -150,6 +152,7 @@ impl Feature {
             Feature::NearestPartition | Feature::OlderHandleChanges => 15,
             Feature::Controls | Feature::Causes | Feature::SavedJobStates => 16,
             Feature::Schedules => 17,
+            Feature::AlphanumericHandles => 18,
         }
     }
 
