@@ -50,6 +50,9 @@ class Request:
 class Object:
     body: bytes
     modified_at: float
+    storage_class: str = "STANDARD"
+    # The archive tiers of Intelligent-Tiering are not visible in the storage class.
+    is_readable: bool = True
 
     @property
     def etag(self) -> str:
@@ -88,6 +91,12 @@ class FakeS3:
     def put(self, key: str, body: bytes = b"") -> None:
         with self._lock:
             self.objects[key] = Object(body, time.time())
+
+    def archive(self, key: str, storage_class: str = "GLACIER") -> None:
+        """Makes an object unreadable until it is written again, as a lifecycle rule does."""
+        with self._lock:
+            self.objects[key].storage_class = storage_class
+            self.objects[key].is_readable = False
 
     def age(self, seconds: float) -> None:
         """Makes every object older."""
@@ -167,6 +176,8 @@ class FakeS3:
     def _get(self, key: str) -> Response:
         if (stored := self.objects.get(key)) is None:
             return error(404, "NoSuchKey")
+        if not stored.is_readable:
+            return error(403, "InvalidObjectState", "The object is archived.")
         modified = formatdate(stored.modified_at, usegmt=True)
         return Response(200, stored.body, {"ETag": stored.etag, "Last-Modified": modified})
 
@@ -226,7 +237,8 @@ def _entry(name: str, stored: Object | None) -> str:
     modified = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime(stored.modified_at))
     return (
         f"<Contents><Key>{name}</Key><LastModified>{modified}</LastModified>"
-        f"<ETag>{stored.etag}</ETag><Size>{len(stored.body)}</Size></Contents>"
+        f"<ETag>{stored.etag}</ETag><Size>{len(stored.body)}</Size>"
+        f"<StorageClass>{stored.storage_class}</StorageClass></Contents>"
     )
 
 

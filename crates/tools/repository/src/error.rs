@@ -21,6 +21,11 @@ pub enum RepositoryError {
     },
     #[error("{0} is missing")]
     Missing(String),
+    #[error(
+        "cannot read {0}, because it is in an archive storage class such as GLACIER; restore the \
+         object in the bucket first, and exclude the target from the lifecycle rule that archived it"
+    )]
+    Archived(String),
     #[error("cannot use {path}: {error}")]
     Damaged { path: String, error: FormatError },
     #[error("backup {id} is invalid: {error}")]

@@ -37,6 +37,7 @@ impl Directory {
                     name,
                     bytes: metadata.len(),
                     modified_at: metadata.modified()?,
+                    is_archived: false,
                 }),
                 Err(error) if !is_absent(&error) => {
                     return Err(StoreError::Other(format!("{name}: {error}")));

@@ -47,6 +47,8 @@ pub(crate) struct Object {
     pub(crate) bytes: u64,
     /// The time of the last write, on the store's clock.
     pub(crate) modified_at: SystemTime,
+    /// Whether the object is in a storage class from which it must be restored before it can be read.
+    pub(crate) is_archived: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,6 +61,7 @@ pub(crate) enum Deletion {
 #[derive(Debug, PartialEq, Eq)]
 enum StoreError {
     Missing,
+    Archived,
     TooLarge,
     /// The store refuses to delete or replace the object.
     Retained(String),
@@ -158,6 +161,7 @@ impl Objects {
         let path = self.name(key);
         match error {
             StoreError::Missing => RepositoryError::Missing(path),
+            StoreError::Archived => RepositoryError::Archived(path),
             StoreError::TooLarge => {
                 RepositoryError::access(action, path, "the response is too large")
             }

@@ -64,6 +64,7 @@ pub(super) fn interpret(response: &Response<Bytes>) -> Failure {
     let region = region.unwrap_or(error.text_of("Region"));
     let advice = match (status, code) {
         (404, "" | "NoSuchKey") => return Failure::Permanent(StoreError::Missing),
+        (_, "InvalidObjectState") => return Failure::Permanent(StoreError::Archived),
         (
             _,
             "SecondLevelDomainForbidden" | "PathStyleDomainForbidden" | "VirtualHostDomainRequired",

@@ -127,6 +127,7 @@ fn object(name: &str, entry: &Element) -> Option<Object> {
         name: name.to_owned(),
         bytes: entry.text_of("Size").parse().ok()?,
         modified_at: modified_at.into(),
+        is_archived: matches!(entry.text_of("StorageClass"), "GLACIER" | "DEEP_ARCHIVE"),
     })
 }
 
