@@ -145,7 +145,7 @@ impl ClusterKeys {
 
 #[cfg(test)]
 mod tests {
-    use squorum_types::{PartitionId, QueueId};
+    use squorum_types::{FEATURE_LEVEL, PartitionId, QueueId};
 
     use super::*;
 
@@ -161,7 +161,7 @@ mod tests {
             current: ReceiptHandleKey([2; 32]),
             others: vec![(ReceiptHandleKey([1; 32]), Timestamp(100))],
         };
-        let text = handle.encode(&keys.others[0].0);
+        let text = handle.encode(&keys.others[0].0, FEATURE_LEVEL);
         assert_eq!(keys.decode(&text, || Timestamp(99)), Some(handle));
         assert_eq!(keys.decode(&text, || Timestamp(100)), None);
     }

@@ -8,7 +8,7 @@
 //! The condition is part of the handle so that it passes through the SQS API. A server without
 //! [`Feature::LeaseHandles`](crate::Feature::LeaseHandles) rejects the handle as invalid.
 
-/// A receipt handle is Base64 text, so it cannot contain the dot.
+/// A receipt handle never contains a dot.
 const PREFIX: &str = "lease.";
 
 /// A handle that refers to no message. Changing its visibility timeout succeeds if the server

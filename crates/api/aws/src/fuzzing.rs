@@ -20,7 +20,7 @@ use http::request::Parts;
 use serde_json::{Value, json};
 use squorum_audit::AuditLog;
 use squorum_pipeline::Pipeline;
-use squorum_types::{Entropy, ReceiptHandle, ReceiptHandleKey};
+use squorum_types::{Entropy, FEATURE_LEVEL, ReceiptHandle, ReceiptHandleKey};
 
 use crate::port::FrontEnd;
 use crate::sqs::Action;
@@ -175,7 +175,7 @@ pub fn receipt_handle(input: &[u8]) {
         return;
     };
     if let Ok(handle) = ReceiptHandle::decode(text, &key) {
-        assert_eq!(handle.encode(&key), text);
+        assert!((1..=FEATURE_LEVEL).any(|level| handle.encode(&key, level) == text));
     }
 }
 

@@ -157,7 +157,7 @@ impl Gateway {
                         seq,
                         delivery_number,
                     };
-                    let handle = handle.encode(handle_key);
+                    let handle = handle.encode(handle_key, self.groups.meta.level());
                     let message = received_message(handle, delivered, envelope, sent_at, fifo);
                     decrypted.readable.push(message);
                 }
