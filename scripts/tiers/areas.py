@@ -65,7 +65,7 @@ AREAS = {
     ),
     "disks": Area(
         "the log and the state store; power cuts; full, slow and damaged disks",
-        crates=["log", "store", "store-rocksdb"],
+        crates=["log", "store", "store-rocksdb", "uncached"],
         tests=[
             *(f"cluster/test_{name}_disks.py" for name in ("damaged", "full", "slow")),
             "cluster/test_power_cut.py",

@@ -1,11 +1,15 @@
 """A file system in a loop device, and another program that fills it."""
 
 import errno
+import fcntl
 import os
+import struct
 import subprocess
 import time
 from pathlib import Path
 from typing import Self
+
+from squorum_tests.faults.damage import flip
 
 UNMOUNT_DEADLINE_SECONDS = 20.0
 MKFS = {
@@ -13,6 +17,7 @@ MKFS = {
     "xfs": ("/sbin/mkfs.xfs", "-q"),
     "btrfs": ("/sbin/mkfs.btrfs", "-q", "--mixed"),
 }
+FIBMAP, SECTOR_BYTES = 1, 512
 FILL_STEPS_BYTES = (16 << 20, 1 << 20, 64 << 10, 4 << 10, 1 << 10)
 
 
@@ -57,6 +62,21 @@ class DiskImage:
             if done.returncode != 0:
                 assert time.monotonic() < deadline, f"umount: {done.stderr.strip()}"
                 time.sleep(0.05)
+
+    def flip_below_cache(self, path: Path, offset: int) -> None:
+        """Flips a bit of a file on the device. The page cache keeps the intact copy."""
+        block_bytes = os.statvfs(path).f_bsize
+        with path.open("rb") as file:
+            mapped = fcntl.ioctl(file, FIBMAP, struct.pack("i", offset // block_bytes))
+        (block,) = struct.unpack("i", mapped)
+        assert block > 0, f"{path} has no block at offset {offset}"
+        flip(self.image, block * block_bytes + offset % block_bytes)
+
+    def read_bytes(self) -> int:
+        """Returns the number of bytes that have been read from the device."""
+        device = self.mount_point.stat().st_dev
+        statistics = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
+        return int(statistics.read_text().split()[2]) * SECTOR_BYTES
 
     def fill(self) -> None:
         """Grows a file until no block is left, including the blocks that are reserved for root."""

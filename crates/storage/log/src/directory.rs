@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use crate::error::OpenError;
-use crate::fs::{DirectoryLock, File, FileSystem, Space};
+use crate::fs::{DirectoryLock, File, FileSystem, ReadAt, Space};
 
 /// An I/O error, together with the operation and the path that caused it.
 #[derive(Debug)]
@@ -156,6 +156,12 @@ impl Directory {
     pub(crate) fn open(&self, name: &str) -> Result<Arc<dyn File>, IoFailure> {
         self.fs
             .open(&self.path.join(name))
+            .map_err(self.failure("open", name))
+    }
+
+    pub(crate) fn open_uncached(&self, name: &str) -> Result<Arc<dyn ReadAt>, IoFailure> {
+        self.fs
+            .open_uncached(&self.path.join(name))
             .map_err(self.failure("open", name))
     }
 

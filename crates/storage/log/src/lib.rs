@@ -66,7 +66,7 @@ mod campaign;
 
 pub use entry::{Entry, LogId};
 pub use error::{LogError, OpenError};
-pub use fs::{DirectoryLock, File, FileSystem, RealFileSystem, Space};
+pub use fs::{DirectoryLock, File, FileSystem, ReadAt, RealFileSystem, Space};
 pub use group::GroupState;
 pub use health::Health;
 pub use log::Log;

@@ -81,9 +81,8 @@ fn verify(
     end: u64,
     bytes_max: u64,
 ) -> io::Result<(u64, u32)> {
-    let file = shared.directory.open(&segment_name(segment));
+    let file = shared.directory.open_uncached(&segment_name(segment));
     let file = file.map_err(IoFailure::into_source)?;
-    file.evict(start.map_or(0, |(offset, _)| offset), 2 * bytes_max);
     let (offset, mut checksum) = match start {
         Some(start) => start,
         None => {
@@ -98,7 +97,10 @@ fn verify(
         }
     };
     let mut cursor = Cursor::new(&*file, end, offset, CHUNK_BYTES);
-    while cursor.offset() < end.min(offset + bytes_max) {
+    let step_end = end.min(offset.saturating_add(bytes_max));
+    // The next step has a cursor of its own, which would read the same bytes from the disk again.
+    cursor.limit_read_ahead(step_end);
+    while cursor.offset() < step_end {
         let header = cursor.verified_header()?;
         let header = header.filter(|header| header.previous == checksum);
         let header = header.ok_or(io::ErrorKind::InvalidData)?;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use squorum_types::GroupId;
 
 use crate::format::record::{self, HEADER_BYTES, Header};
-use crate::fs::File;
+use crate::fs::{File, ReadAt};
 use crate::group::GroupRecord;
 
 #[derive(Debug)]
@@ -64,17 +64,19 @@ impl Segment {
 
 /// A buffered cursor over the records of a segment.
 pub(crate) struct Cursor<'a> {
-    file: &'a dyn File,
+    file: &'a dyn ReadAt,
     length: u64,
     offset: u64,
     chunk_bytes: usize,
+    /// Bytes from this offset on are read only when they are needed.
+    read_ahead_end: u64,
     chunk: Vec<u8>,
     chunk_start: u64,
 }
 
 impl<'a> Cursor<'a> {
     pub(crate) fn new(
-        file: &'a dyn File,
+        file: &'a dyn ReadAt,
         length: u64,
         offset: u64,
         chunk_bytes: usize,
@@ -84,9 +86,15 @@ impl<'a> Cursor<'a> {
             length,
             offset,
             chunk_bytes,
+            read_ahead_end: length,
             chunk: Vec::new(),
             chunk_start: offset,
         }
+    }
+
+    /// Keeps the cursor from reading ahead past the offset `end`.
+    pub(crate) fn limit_read_ahead(&mut self, end: u64) {
+        self.read_ahead_end = end.min(self.length);
     }
 
     pub(crate) fn offset(&self) -> u64 {
@@ -127,11 +135,18 @@ impl<'a> Cursor<'a> {
 
     fn load(&mut self, length: usize) -> io::Result<&[u8]> {
         let end = self.offset + length as u64;
-        if self.offset < self.chunk_start || end > self.chunk_start + self.chunk.len() as u64 {
-            let rest = (self.length - self.offset) as usize;
-            self.chunk.resize(length.max(self.chunk_bytes).min(rest), 0);
+        if end > self.chunk_start + self.chunk.len() as u64 {
+            let passed = (self.offset - self.chunk_start).min(self.chunk.len() as u64);
+            self.chunk.drain(..passed as usize);
             self.chunk_start = self.offset;
-            self.file.read_exact_at(&mut self.chunk, self.offset)?;
+            let kept = self.chunk.len();
+            let ahead = (self.offset + self.chunk_bytes as u64).min(self.read_ahead_end);
+            self.chunk
+                .resize((end.max(ahead) - self.offset) as usize, 0);
+            let read = self
+                .file
+                .read_exact_at(&mut self.chunk[kept..], self.offset + kept as u64);
+            read.inspect_err(|_| self.chunk.truncate(kept))?;
         }
         let start = (self.offset - self.chunk_start) as usize;
         Ok(&self.chunk[start..start + length])

@@ -126,7 +126,7 @@ mod tests {
     use std::{io, thread};
 
     use super::*;
-    use crate::{Entry, File, GroupId, Log, LogId, Options, RealFileSystem};
+    use crate::{Entry, File, GroupId, Log, LogId, Options, ReadAt, RealFileSystem};
 
     /// When this file is closed, it reports the thread, and whether the log's state could be locked.
     #[derive(Debug)]
@@ -139,11 +139,14 @@ mod tests {
         }
     }
 
-    impl File for Probe {
-        fn len(&self) -> io::Result<u64> {
+    impl ReadAt for Probe {
+        fn read_exact_at(&self, _: &mut [u8], _: u64) -> io::Result<()> {
             unreachable!()
         }
-        fn read_exact_at(&self, _: &mut [u8], _: u64) -> io::Result<()> {
+    }
+
+    impl File for Probe {
+        fn len(&self) -> io::Result<u64> {
             unreachable!()
         }
         fn write_all_at(&self, _: &[u8], _: u64) -> io::Result<()> {

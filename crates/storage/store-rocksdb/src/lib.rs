@@ -45,7 +45,6 @@ mod disk;
 mod error;
 mod failure;
 mod options;
-mod page_cache;
 mod reclaim;
 mod replace;
 mod scrub;

@@ -3,11 +3,14 @@
 //! The scrubber reads through a second, read-only instance of the database. That instance shares
 //! neither the block cache nor the open files, so it also notices a damaged manifest and a table file
 //! that was deleted while it was open.
+//!
+//! Each of RocksDB's files is evicted from the page cache before the first instance that reads it is
+//! opened. Direct I/O would read the same blocks again in every step, because each step seeks anew.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::ops::Range;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -15,13 +18,13 @@ use bytes::Bytes;
 use rocksdb::DB;
 use rocksdb::properties::NUM_RUNNING_COMPACTIONS;
 use squorum_store::{Row, Scrubbed, Scrubber, StoreError};
+use squorum_uncached::evict;
 
 use crate::Options;
 use crate::bodies::Reference;
 use crate::database::Database;
 use crate::error::{open_error, store_error};
 use crate::options::scan_options;
-use crate::page_cache::evict;
 
 /// The instance keeps the disk space of the files that it has open, so it is replaced regularly.
 const INSTANCE_LIFETIME: Duration = Duration::from_secs(60);
@@ -32,10 +35,14 @@ const OPTIONS: Options = Options {
     background_jobs: 0,
 };
 
+/// The path of a file, and its length if it is a table. A table that is still being written must be
+/// evicted again when it is complete.
+type FileVersion = (PathBuf, Option<u64>);
+
 pub(crate) struct RocksScrubber {
     /// This field must come first, so that the instance is closed before the database.
     instance: Option<(Instant, DB)>,
-    has_evicted: bool,
+    evicted: BTreeSet<FileVersion>,
     database: Arc<Database>,
 }
 
@@ -43,7 +50,7 @@ impl RocksScrubber {
     pub(crate) fn new(database: Arc<Database>) -> RocksScrubber {
         RocksScrubber {
             instance: None,
-            has_evicted: false,
+            evicted: BTreeSet::new(),
             database,
         }
     }
@@ -57,7 +64,10 @@ impl RocksScrubber {
         let recent = self.instance.take();
         let instance = match recent.filter(|(at, _)| at.elapsed() < INSTANCE_LIFETIME) {
             Some(instance) => instance,
-            None => (Instant::now(), open_read_only(&self.database)?),
+            None => {
+                self.evicted = evict_files(self.database.path(), &self.evicted);
+                (Instant::now(), open_read_only(&self.database)?)
+            }
         };
         let scrubbed = scan(&self.database, &instance.1, range, bytes_max, visit)?;
         self.instance = Some(instance);
@@ -72,9 +82,6 @@ impl Scrubber for RocksScrubber {
         bytes_max: u64,
         visit: &mut dyn FnMut(Row<'_>),
     ) -> Result<Scrubbed, StoreError> {
-        if !std::mem::replace(&mut self.has_evicted, true) {
-            evict_files(self.database.path());
-        }
         if let Ok(scrubbed) = self.try_step(&range, bytes_max, visit) {
             return Ok(scrubbed);
         }
@@ -134,7 +141,7 @@ fn scan(
     options.fill_cache(false);
     let mut rows = instance.raw_iterator_opt(options);
     rows.seek(range.start);
-    let mut disk = database.bodies.uncached_reader();
+    let (mut keys, mut references) = (Vec::new(), Vec::new());
     let (mut scrubbed, mut suspects) = (Scrubbed::default(), Vec::new());
     while let Some((key, value)) = rows.item() {
         if scrubbed.bytes >= bytes_max {
@@ -146,8 +153,10 @@ fn scan(
             None => visit((key, value)),
             Some(reference) => {
                 scrubbed.bytes += reference.length();
-                // The message may have been deleted since, and its file with it.
-                if !reference.has_outline() || disk.read(&reference).is_err() {
+                if reference.has_outline() {
+                    keys.push(key.to_vec());
+                    references.push(reference);
+                } else {
                     suspects.push(key.to_vec());
                 }
             }
@@ -156,6 +165,12 @@ fn scan(
     }
     let status = rows.status();
     status.map_err(|error| open_error(database.path(), error))?;
+    // A body that cannot be read may have been deleted since, and its file with it.
+    let bodies = keys
+        .into_iter()
+        .zip(database.bodies.read_uncached(&references));
+    suspects.extend(bodies.filter_map(|(key, body)| body.is_err().then_some(key)));
+    suspects.sort();
     if !suspects.is_empty() {
         let found = database.bodies.scrub(database, &suspects, visit)?;
         (scrubbed.damage, scrubbed.rewritten_bodies) = (found.damage, found.rewritten_bodies);
@@ -163,14 +178,20 @@ fn scan(
     Ok(scrubbed)
 }
 
-/// Drops RocksDB's files from the page cache.
-fn evict_files(path: &Path) {
-    for entry in fs::read_dir(path).into_iter().flatten().flatten() {
-        // Closing any descriptor of the lock file would release the process's lock on it.
-        if entry.file_name() != "LOCK"
-            && let (Ok(file), Ok(metadata)) = (File::open(entry.path()), entry.metadata())
-        {
-            evict(&file, 0..metadata.len());
+/// Drops RocksDB's files from the page cache, except for those in `evicted`. Returns all files.
+fn evict_files(path: &Path, evicted: &BTreeSet<FileVersion>) -> BTreeSet<FileVersion> {
+    let entries = fs::read_dir(path).into_iter().flatten().flatten();
+    // Closing any descriptor of the lock file would release the process's lock on it.
+    let entries = entries.filter(|entry| entry.file_name() != "LOCK");
+    let files = BTreeSet::from_iter(entries.filter_map(|entry| {
+        let (path, length) = (entry.path(), entry.metadata().ok()?.len());
+        let is_table = path.extension().is_some_and(|it| it == "sst");
+        Some((path, is_table.then_some(length)))
+    }));
+    for (path, _) in files.difference(evicted) {
+        if let Ok(file) = File::open(path) {
+            evict(&file);
         }
     }
+    files
 }

@@ -27,8 +27,15 @@ pub struct Space {
     pub total_bytes: u64,
 }
 
+/// An open file that supports positional reads from any thread.
+pub trait ReadAt: Debug + Send + Sync {
+    /// Fills `buffer` with the bytes at `offset`. Fails with `UnexpectedEof` if the file is too
+    /// short.
+    fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()>;
+}
+
 /// An open file that supports positional reads and writes from any thread.
-pub trait File: Debug + Send + Sync {
+pub trait File: ReadAt {
     /// Returns the length of the file in bytes.
     fn len(&self) -> io::Result<u64>;
 
@@ -36,10 +43,6 @@ pub trait File: Debug + Send + Sync {
     fn is_empty(&self) -> io::Result<bool> {
         Ok(self.len()? == 0)
     }
-
-    /// Fills `buffer` with the bytes at `offset`. Fails with `UnexpectedEof` if the file is too
-    /// short.
-    fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()>;
 
     /// Writes all of `bytes` at `offset`.
     fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()>;
@@ -57,9 +60,6 @@ pub trait File: Debug + Send + Sync {
     /// Reserves `bytes` bytes of disk space for the file, without changing its length or syncing
     /// it. A later call to [`preallocate`](Self::preallocate) can use the reserved space.
     fn reserve(&self, bytes: u64) -> io::Result<()>;
-
-    /// Drops a part of the file from the page cache, so that the next read comes from the disk.
-    fn evict(&self, _offset: u64, _bytes: u64) {}
 
     /// Truncates the file to `length_bytes`.
     fn set_len(&self, length_bytes: u64) -> io::Result<()>;
@@ -85,6 +85,11 @@ pub trait FileSystem: Debug + Send + Sync {
 
     /// Opens an existing file.
     fn open(&self, path: &Path) -> io::Result<Arc<dyn File>>;
+
+    /// Opens an existing file for reads that come from the disk instead of the page cache.
+    fn open_uncached(&self, path: &Path) -> io::Result<Arc<dyn ReadAt>> {
+        Ok(self.open(path)?)
+    }
 
     /// Atomically renames a file, replacing `to` if it exists.
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;

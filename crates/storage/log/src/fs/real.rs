@@ -11,8 +11,9 @@ use rustix::fs::{
     statvfs,
 };
 use rustix::io::{Errno, pwritev, retry_on_intr};
+use squorum_uncached::UncachedFile;
 
-use super::{DirectoryLock, File, FileSystem, Space};
+use super::{DirectoryLock, File, FileSystem, ReadAt, Space};
 
 /// The buffer used to fill files with zeros.
 ///
@@ -35,13 +36,22 @@ struct RealLock(
 
 impl DirectoryLock for RealLock {}
 
+impl ReadAt for RealFile {
+    fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
+        self.0.read_exact_at(buffer, offset)
+    }
+}
+
+impl ReadAt for UncachedFile {
+    fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
+        let bytes = self.read_at(offset, buffer.len())?;
+        io::Read::read_exact(&mut &bytes[..], buffer)
+    }
+}
+
 impl File for RealFile {
     fn len(&self) -> io::Result<u64> {
         Ok(self.0.metadata()?.len())
-    }
-
-    fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
-        self.0.read_exact_at(buffer, offset)
     }
 
     fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
@@ -93,16 +103,6 @@ impl File for RealFile {
     fn reserve(&self, bytes: u64) -> io::Result<()> {
         let reserved = retry_on_intr(|| fallocate(&self.0, FallocateFlags::KEEP_SIZE, 0, bytes));
         Ok(reserved?)
-    }
-
-    fn evict(&self, offset: u64, bytes: u64) {
-        // This is only advice, so a failure needs no handling.
-        let _ = rustix::fs::fadvise(
-            &self.0,
-            offset,
-            bytes.try_into().ok(),
-            rustix::fs::Advice::DontNeed,
-        );
     }
 
     fn set_len(&self, length_bytes: u64) -> io::Result<()> {
@@ -168,6 +168,10 @@ impl FileSystem for RealFileSystem {
 
     fn open(&self, path: &Path) -> io::Result<Arc<dyn File>> {
         Ok(Arc::new(RealFile(options().open(path)?)))
+    }
+
+    fn open_uncached(&self, path: &Path) -> io::Result<Arc<dyn ReadAt>> {
+        Ok(Arc::new(UncachedFile::open(path)?))
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {

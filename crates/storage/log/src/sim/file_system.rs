@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::disk::{Fault, SimDisk, State};
 use super::inode::Inode;
-use crate::fs::{DirectoryLock, File, FileSystem, Space};
+use crate::fs::{DirectoryLock, File, FileSystem, ReadAt, Space};
 
 /// One process's view of a [`SimDisk`]. It is valid from [`SimDisk::boot`] until the next power cut
 /// or kill.
@@ -195,11 +195,7 @@ fn inode(state: &mut State, inode: u64) -> io::Result<&mut Inode> {
     state.inodes.get_mut(&inode).ok_or_else(not_found)
 }
 
-impl File for SimFile {
-    fn len(&self) -> io::Result<u64> {
-        self.with(|state, file, _| Ok(inode(state, file)?.cache.len() as u64))
-    }
-
+impl ReadAt for SimFile {
     fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
         self.with(|state, file, _| {
             let cache = &inode(state, file)?.cache;
@@ -210,6 +206,12 @@ impl File for SimFile {
             }
             Ok(())
         })
+    }
+}
+
+impl File for SimFile {
+    fn len(&self) -> io::Result<u64> {
+        self.with(|state, file, _| Ok(inode(state, file)?.cache.len() as u64))
     }
 
     fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {

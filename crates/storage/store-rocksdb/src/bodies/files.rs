@@ -11,23 +11,17 @@ use parking_lot::Mutex;
 use rustix::buffer::spare_capacity;
 use rustix::io::{pread, retry_on_intr};
 use squorum_store::StoreError;
+use squorum_store::stub::checksum;
+use squorum_uncached::UncachedFile;
 
-use super::format::{FileId, decode_keys};
+use super::format::{FileId, Reference, decode_keys};
 use super::ledger::Usage;
 use crate::error::file_error;
-use crate::page_cache::evict;
 
 /// The subdirectory of the store that contains the body files.
 pub(crate) const DIRECTORY: &str = "bodies";
 
 type Slot = Mutex<Option<(FileId, Arc<File>)>>;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Caching {
-    Allowed,
-    /// Opens the file by its name and reads from the disk, as the node would after a restart.
-    Bypassed,
-}
 
 pub(super) struct Files {
     directory: PathBuf,
@@ -100,16 +94,8 @@ impl Files {
         id: FileId,
         offset: u64,
         length: usize,
-        caching: Caching,
     ) -> Result<Vec<u8>, StoreError> {
-        let file = match caching {
-            Caching::Allowed => self.file(id)?,
-            Caching::Bypassed => {
-                let file = self.open_file(id)?;
-                evict(&file, offset..offset + length as u64);
-                file
-            }
-        };
+        let file = self.file(id)?;
         let mut buffer = Vec::with_capacity(length);
         while buffer.len() < length {
             let position = offset + buffer.len() as u64;
@@ -121,12 +107,34 @@ impl Files {
         Ok(buffer)
     }
 
+    /// Like [`read`](Self::read), but opens the file by its name and bypasses the page cache.
+    pub(super) fn read_uncached(
+        &self,
+        id: FileId,
+        offset: u64,
+        length: usize,
+    ) -> Result<Vec<u8>, StoreError> {
+        let read = UncachedFile::open(&self.path(id)).and_then(|file| file.read_at(offset, length));
+        read.map_err(|error| self.read_error(id, &error))
+    }
+
+    /// Checks that `bytes` starts with the body that `reference` describes.
+    pub(super) fn verify(&self, reference: &Reference, bytes: &[u8]) -> Result<(), StoreError> {
+        match bytes.get(..reference.length as usize) {
+            Some(body) if checksum(body) == reference.checksum => Ok(()),
+            _ => {
+                let problem = format!("has a checksum mismatch at offset {}", reference.offset);
+                Err(self.corruption(reference.file, &problem))
+            }
+        }
+    }
+
     /// Reads the list of keys, which follows the `body_bytes` bytes of bodies in the file.
     pub(super) fn keys(&self, id: FileId, body_bytes: u64) -> Result<Vec<Vec<u8>>, StoreError> {
         let metadata = self.file(id)?.metadata();
         let length = metadata.map_err(|error| self.read_error(id, &error))?.len();
         let list_bytes = length.saturating_sub(body_bytes) as usize;
-        let list = self.read(id, body_bytes, list_bytes, Caching::Allowed)?;
+        let list = self.read(id, body_bytes, list_bytes)?;
         decode_keys(&list).ok_or_else(|| self.corruption(id, "has a damaged list of keys"))
     }
 
@@ -151,14 +159,10 @@ impl Files {
         {
             return Ok(Arc::clone(file));
         }
-        let file = self.open_file(id)?;
+        let file = File::open(self.path(id)).map_err(|error| self.read_error(id, &error))?;
+        let file = Arc::new(file);
         *self.slot(id).lock() = Some((id, Arc::clone(&file)));
         Ok(file)
-    }
-
-    fn open_file(&self, id: FileId) -> Result<Arc<File>, StoreError> {
-        let file = File::open(self.path(id)).map_err(|error| self.read_error(id, &error))?;
-        Ok(Arc::new(file))
     }
 
     fn read_error(&self, id: FileId, error: &io::Error) -> StoreError {

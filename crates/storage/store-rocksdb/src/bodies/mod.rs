@@ -20,6 +20,7 @@ mod reader;
 mod relocate;
 mod retention;
 mod scrub;
+mod uncached;
 mod writer;
 
 use std::ops::Range;
@@ -34,7 +35,7 @@ use squorum_store::StoreError;
 use squorum_store::stub::Describe;
 
 pub(crate) use self::files::DIRECTORY;
-use self::files::{Caching, Files};
+use self::files::Files;
 pub(crate) use self::format::Reference;
 pub(crate) use self::incoming::IncomingRows;
 use self::ledger::Ledger;
@@ -90,7 +91,7 @@ impl Bodies {
     }
 
     pub(crate) fn reader(&self) -> BodyReader<'_> {
-        BodyReader::new(&self.files, Caching::Allowed)
+        BodyReader::new(&self.files)
     }
 
     /// Runs `flush`, and then deletes the files that had no references before it started.

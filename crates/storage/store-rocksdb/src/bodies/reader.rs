@@ -2,9 +2,8 @@
 
 use bytes::Bytes;
 use squorum_store::StoreError;
-use squorum_store::stub::checksum;
 
-use super::files::{Caching, Files};
+use super::files::Files;
 use super::format::{FileId, Reference};
 
 /// Limits on the read size while consecutive bodies are being read. It doubles with each read.
@@ -14,7 +13,6 @@ const READ_AHEAD_BYTES_MAX: usize = 256 << 10;
 /// Resolves references. The caller must hold a [`Pin`](super::Pin) for the view that they came from.
 pub(crate) struct BodyReader<'a> {
     files: &'a Files,
-    caching: Caching,
     /// The position that follows the previous body.
     next: Option<(FileId, u64)>,
     /// The bytes at `next` that have already been read.
@@ -23,10 +21,9 @@ pub(crate) struct BodyReader<'a> {
 }
 
 impl<'a> BodyReader<'a> {
-    pub(super) fn new(files: &'a Files, caching: Caching) -> BodyReader<'a> {
+    pub(super) fn new(files: &'a Files) -> BodyReader<'a> {
         BodyReader {
             files,
-            caching,
             next: None,
             ahead: Bytes::new(),
             read_ahead_bytes: 0,
@@ -56,17 +53,14 @@ impl<'a> BodyReader<'a> {
             (self.ahead, self.read_ahead_bytes) = (Bytes::new(), 0);
         }
         if self.ahead.len() < length {
-            let read = |bytes| self.files.read(file, offset, bytes, self.caching);
+            let read = |bytes| self.files.read(file, offset, bytes);
             // An unreadable sector further on must not cost this body.
             let ahead = read(length.max(self.read_ahead_bytes)).or_else(|_| read(length));
             self.ahead = ahead?.into();
             self.read_ahead_bytes =
                 (2 * self.read_ahead_bytes).clamp(READ_AHEAD_BYTES_MIN, READ_AHEAD_BYTES_MAX);
         }
-        if self.ahead.get(..length).map(checksum) != Some(reference.checksum) {
-            let problem = format!("has a checksum mismatch at offset {offset}");
-            return Err(self.files.corruption(file, &problem));
-        }
+        self.files.verify(reference, &self.ahead)?;
         self.next = Some((file, offset + length as u64));
         Ok(self.ahead.split_to(length))
     }

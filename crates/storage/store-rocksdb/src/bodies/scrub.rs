@@ -6,10 +6,9 @@ use bytes::Bytes;
 use rocksdb::DB;
 use squorum_store::{BODY_TABLE, Row, Scrubbed, StoreError, WriteBatch};
 
+use super::Bodies;
 use super::commit::{find_references, write};
-use super::files::Caching;
 use super::format::Reference;
-use super::{Bodies, BodyReader};
 use crate::error::store_error;
 use crate::options::scan_options;
 
@@ -23,10 +22,6 @@ enum Change {
 }
 
 impl Bodies {
-    pub(crate) fn uncached_reader(&self) -> BodyReader<'_> {
-        BodyReader::new(&self.files, Caching::Bypassed)
-    }
-
     /// Verifies the current bodies at `keys`, which must be sorted, and calls `visit` with the stubs.
     pub(crate) fn scrub(
         &self,
@@ -36,9 +31,10 @@ impl Bodies {
     ) -> Result<Scrubbed, StoreError> {
         // A bad sector can take seconds to read, so commits must be able to continue meanwhile.
         let (_pin, references) = self.pin(|| find_references(db, keys));
-        let (mut disk, mut changes) = (self.uncached_reader(), Vec::new());
-        for (key, reference) in references? {
-            let change = match disk.read(&reference) {
+        let (keys, references): (Vec<_>, Vec<_>) = references?.into_iter().unzip();
+        let (bodies, mut changes) = (self.read_uncached(&references), Vec::new());
+        for ((key, reference), body) in keys.into_iter().zip(references).zip(bodies) {
+            let change = match body {
                 Ok(row) => {
                     let mut value = Vec::new();
                     let is_old = !reference.has_outline() && self.describe.get().is_some();
@@ -46,7 +42,8 @@ impl Bodies {
                     fits.then_some(Change::Convert(value))
                 }
                 Err(error) if !error.is_damage() => return Err(error),
-                // A file that was deleted while it was open can still be read.
+                // The page cache may hold an intact copy, and a file that was deleted while it was
+                // open can still be read.
                 Err(error) => Some(match self.reader().read(&reference) {
                     Ok(row) => Change::Rescue(row),
                     Err(_) => Change::Report(error),
