@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use squorum_cluster::{
-    Disk, DiskSpace, Fitness, GroupReport, Incarnations, Introducer, RejectedPeer, ReportSource,
+    Disk, DiskSpace, FileSystemType, Fitness, GroupReport, Incarnations, Introducer, RejectedPeer,
+    ReportSource,
 };
 use squorum_consensus::RaftGroup;
 use squorum_encryption::MasterKeyRing;
@@ -67,6 +68,10 @@ impl ReportSource for Reports {
 
     fn disk(&self) -> Option<DiskSpace> {
         self.disk.space()
+    }
+
+    fn file_system(&self) -> Option<FileSystemType> {
+        self.disk.file_system()
     }
 
     fn usable_bytes(&self) -> Option<u64> {
@@ -141,7 +146,7 @@ impl ReportSource for Reports {
     }
 
     fn space(&self) -> Option<SpaceReport> {
-        self.started.get()?.disks.standby.report()
+        self.started.get()?.disks.space_report()
     }
 
     fn shard_sizes(&self) -> Vec<ShardSize> {

@@ -1,5 +1,7 @@
 use std::path::PathBuf;
 
+use crate::file_system::FileSystemType;
+
 /// The size and free space of the file system that contains the data directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DiskSpace {
@@ -12,6 +14,11 @@ pub struct DiskSpace {
 pub trait Disk: Send + Sync + 'static {
     /// Returns the current disk space, or `None` if it cannot be determined. Must not block.
     fn space(&self) -> Option<DiskSpace>;
+
+    /// Returns the type of the file system, or `None` if it cannot be determined. Must not block.
+    fn file_system(&self) -> Option<FileSystemType> {
+        None
+    }
 }
 
 /// A [`Disk`] that queries the operating system for the file system containing `path`.
@@ -30,6 +37,11 @@ impl Disk for FileSystemDisk {
             free_bytes: stat.f_bavail.saturating_mul(stat.f_frsize),
             total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize),
         })
+    }
+
+    fn file_system(&self) -> Option<FileSystemType> {
+        let stat = rustix::fs::statfs(&self.path).ok()?;
+        Some(FileSystemType(stat.f_type as u32))
     }
 }
 

@@ -10,6 +10,7 @@ use squorum_proto::push::PushReport;
 use squorum_types::{Clock, GroupId, GroupMembership, NodeId, Timestamp};
 
 use super::disk::DiskSpace;
+use super::file_system::FileSystemType;
 use super::fitness::Fitness;
 
 /// Maximum length of [`GroupReport::fixed_digests`] in a report that is sent or received.
@@ -31,6 +32,8 @@ pub struct NodeReport {
     /// One report per Raft group, ordered by group ID.
     pub groups: Vec<GroupReport>,
     pub disk: Option<DiskSpace>,
+    /// `None` if the node cannot tell or runs an older version.
+    pub file_system: Option<FileSystemType>,
     /// The disk space still usable for messages, as calculated by the reporting node.
     pub usable_bytes: Option<u64>,
     /// Whether the node has initialized all of its Raft groups in the write-ahead log.
@@ -105,7 +108,7 @@ impl NodeReport {
     /// Returns `true` if the node has stopped replicating shards because other files filled its
     /// disk.
     pub fn is_standby(&self) -> bool {
-        self.space.is_some_and(|space| space.is_standby)
+        self.space.as_ref().is_some_and(|space| space.is_standby)
     }
 }
 
@@ -144,6 +147,10 @@ pub trait ReportSource: Send + Sync + 'static {
 
     /// Returns the size and free space of the disk, if known.
     fn disk(&self) -> Option<DiskSpace>;
+
+    fn file_system(&self) -> Option<FileSystemType> {
+        None
+    }
 
     /// Returns the disk space still usable for messages, if known.
     fn usable_bytes(&self) -> Option<u64>;
@@ -230,6 +237,7 @@ impl Reporter {
             wall_clock: self.clock.now(),
             groups: self.source.groups(),
             disk: self.source.disk(),
+            file_system: self.source.file_system(),
             usable_bytes: self.source.usable_bytes(),
             has_started: self.source.has_started(),
             feature_level: self.feature_level,
@@ -272,6 +280,7 @@ impl From<NodeReport> for proto::NodeReport {
             disk_free_bytes: report.disk.map(|disk| disk.free_bytes),
             disk_total_bytes: report.disk.map(|disk| disk.total_bytes),
             disk_usable_bytes: report.usable_bytes,
+            file_system_type: report.file_system.map(|it| it.0),
             has_started: report.has_started,
             feature_level: report.feature_level,
             stored_feature_level: report.stored_feature_level,
@@ -311,6 +320,7 @@ impl From<proto::NodeReport> for NodeReport {
                 free_bytes,
                 total_bytes,
             }),
+            file_system: report.file_system_type.map(FileSystemType),
             usable_bytes: report.disk_usable_bytes,
             has_started: report.has_started,
             // Version 0.1.0 does not report a feature level. It only supports level 1, so use that

@@ -303,6 +303,16 @@ finding_kinds! {
         action: "Enlarge the disk, or free up space, for example by consuming messages.",
         page: ("Disks", "operate/disks.md"),
     }
+    FileSystemUnsupported {
+        code: "file-system-unsupported",
+        severities: [Info, Warning],
+        meaning: "A member's data directory is on a file system that is not supported in \
+            production. The finding is a warning for tmpfs and ramfs, which lose all data when the \
+            machine restarts. It is informational for copy-on-write and network file systems.",
+        action: "Stop one node at a time, move its data directory to ext4 or XFS, and start it \
+            again. No action is needed if the messages are disposable, as in a test.",
+        page: ("Sizing", "deploy/sizing.md"),
+    }
     QuotaNearlyFull {
         code: "quota-nearly-full",
         severities: [Info],

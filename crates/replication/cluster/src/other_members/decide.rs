@@ -222,6 +222,7 @@ mod tests {
             rejected: Vec::new(),
             master_keys: Vec::new(),
             uses_peer_tls: false,
+            file_system: None,
             encryption: Default::default(),
             load: Vec::new(),
             space: None,

@@ -9,7 +9,7 @@ use super::{
     ClusterHealth, ClusterStatus, FeatureLevels, GroupStatus, MembershipStatus, NodeNames,
     NodeState, NodeStatus, ReplicaStatus, Severity, WaitingNode,
 };
-use super::{GroupCondition, damage, placement, placement_findings, push, topology};
+use super::{GroupCondition, damage, file_systems, placement, placement_findings, push, topology};
 use crate::view::majority;
 use crate::{ClusterRecord, GroupReport, JoiningNode, ObservedMember, Seed};
 
@@ -54,6 +54,7 @@ pub fn cluster_status(input: &StatusInput<'_>) -> ClusterStatus {
     for finding in findings
         .chain(push::findings(input))
         .chain(damage::findings(input))
+        .chain(file_systems::findings(input))
     {
         status.add(finding);
     }

@@ -6,6 +6,7 @@
 mod build;
 mod damage;
 mod drops;
+mod file_systems;
 mod findings;
 mod history_conflict;
 mod impairment;

@@ -166,6 +166,7 @@ pub(super) fn report(node: u64) -> NodeReport {
         rejected: Vec::new(),
         master_keys: Vec::new(),
         uses_peer_tls: false,
+        file_system: None,
         encryption: Default::default(),
         load: Vec::new(),
         space: None,

@@ -32,6 +32,7 @@ fn report(node: u64) -> NodeReport {
         rejected: Vec::new(),
         master_keys: Vec::new(),
         uses_peer_tls: false,
+        file_system: None,
         encryption: Default::default(),
         load: Vec::new(),
         space: None,
