@@ -71,7 +71,7 @@ def test_where_each_setting_comes_from(tmp_path):
     )
     assert shown.returncode == 0, shown.stderr
     rows = {line.split()[0]: line.split()[1:] for line in shown.stdout.splitlines()}
-    assert rows["listen"] == ["127.0.0.1:1234", "--listen"]
+    assert rows["listen"] == ["localhost:1234", "--listen"]
     assert rows["shards"] == ["5", "SQUORUM_SHARDS"]
     assert rows["seeds"] == ["a:9326,b:9326", str(file)]
     assert rows["public-url"] == ["-", "default"]

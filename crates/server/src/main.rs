@@ -62,7 +62,7 @@ struct Cli {
 enum Command {
     /// Run a node
     ///
-    /// With no options, this starts a single-node cluster on 127.0.0.1:9324 with authentication
+    /// With no options, this starts a single-node cluster on localhost:9324 with authentication
     /// disabled. Set --seeds to form a cluster of several nodes.
     ///
     /// Flags take precedence over environment variables, which take precedence over the

@@ -13,7 +13,7 @@ use anyhow::Context;
 use futures::FutureExt;
 use squorum_admin::{AdminPort, AdminState, OwnerToken, Running};
 use squorum_aws::Server;
-use squorum_http::Ingress;
+use squorum_http::{Ingress, Listener};
 use squorum_log::Log;
 use squorum_management::ManagedNode;
 use squorum_node::SystemEntropy;
@@ -120,7 +120,8 @@ async fn serve(
     // Start the admin port first, so that liveness checks pass during a slow startup.
     let certificate = tls::open(configuration)?;
     let ingress = |ingress| tls::configure(ingress, configuration, certificate.as_ref());
-    let admin = bind_admin(ingress(configuration.admin_listen.into())?, configuration).await?;
+    let admin = Listener::from(configuration.admin_listen);
+    let admin = bind_admin(ingress(admin.into())?, configuration).await?;
     let (admin_stop_sender, admin_stop) = watch::channel(false);
     let owner = OwnerToken::default();
     let state = AdminState {

@@ -17,6 +17,9 @@ pub fn is_endpoint_name(name: &str) -> bool {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Listener {
     pub address: SocketAddr,
+    /// Whether the listener stands for `localhost`. It then listens on the port of `address` at each
+    /// loopback address that the machine has, and reports all of its clients as 127.0.0.1.
+    pub is_localhost: bool,
     /// The endpoint name to report for requests that arrive through this listener.
     pub name: Option<Arc<str>>,
     /// The name of the network that the endpoint belongs to.
@@ -30,6 +33,7 @@ impl From<SocketAddr> for Listener {
     fn from(address: SocketAddr) -> Listener {
         Listener {
             address,
+            is_localhost: false,
             name: None,
             network: None,
             requires_proxy_header: false,
@@ -61,8 +65,14 @@ pub struct Ingress {
 
 impl From<SocketAddr> for Ingress {
     fn from(address: SocketAddr) -> Ingress {
+        Listener::from(address).into()
+    }
+}
+
+impl From<Listener> for Ingress {
+    fn from(listener: Listener) -> Ingress {
         Ingress {
-            listeners: vec![address.into()],
+            listeners: vec![listener],
             ..Ingress::default()
         }
     }

@@ -1,5 +1,5 @@
 use std::io;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -36,8 +36,47 @@ pub enum BindError {
         address: SocketAddr,
         source: io::Error,
     },
+    /// Clients of `localhost` would reach either this server or the other program, depending on the
+    /// address that they try first.
+    #[error(
+        "cannot listen on localhost:{}, because another program uses {taken}; stop that \
+         program, choose another port, or specify {free} to listen only on that address",
+        taken.port()
+    )]
+    LocalhostShared { taken: SocketAddr, free: SocketAddr },
     #[error("no listen address is configured")]
     NoListeners,
+}
+
+fn bind_address(address: SocketAddr) -> Result<TcpListener, BindError> {
+    listen(address).map_err(|source| BindError::Address { address, source })
+}
+
+/// Binds `port` at the loopback addresses that the machine has. The IPv6 address is left out if one
+/// of `listeners` names it explicitly.
+fn bind_localhost(port: u16, listeners: &[Listener]) -> Result<Vec<TcpListener>, BindError> {
+    let ipv4 = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
+    let ipv6 = SocketAddr::from((Ipv6Addr::LOCALHOST, port));
+    if listeners.iter().any(|listener| listener.address == ipv6) {
+        return Ok(vec![bind_address(ipv4)?]);
+    }
+    let shared = |taken, free| Err(BindError::LocalhostShared { taken, free });
+    let is_taken = |error: &io::Error| error.kind() == io::ErrorKind::AddrInUse;
+    match (listen(ipv4), listen(ipv6)) {
+        (Ok(first), Ok(second)) => Ok(vec![first, second]),
+        (Ok(_), Err(error)) if is_taken(&error) => shared(ipv6, ipv4),
+        (Err(error), Ok(_)) if is_taken(&error) => shared(ipv4, ipv6),
+        // The error for a missing address depends on whether the kernel, a sysctl or a sandbox has
+        // disabled its family.
+        (Ok(socket), Err(error)) | (Err(error), Ok(socket)) => {
+            tracing::debug!(%error, port, "only one loopback address is available");
+            Ok(vec![socket])
+        }
+        (Err(source), Err(_)) => Err(BindError::Address {
+            address: ipv4,
+            source,
+        }),
+    }
 }
 
 /// The sockets of all listeners, which are polled in round-robin order.
@@ -62,15 +101,19 @@ impl Sockets {
         let mut sockets = Vec::with_capacity(listeners.len());
         for listener in listeners {
             let address = listener.address;
-            let failed = |source| BindError::Address { address, source };
-            let socket = listen(address).map_err(failed)?;
-            // Read the address back, because the kernel assigns a port if port 0 was requested.
-            let address = socket.local_addr().map_err(failed)?;
-            let listener = Listener {
-                address,
-                ..listener.clone()
+            let bound = match listener.is_localhost {
+                true => bind_localhost(address.port(), listeners)?,
+                false => vec![bind_address(address)?],
             };
-            sockets.push((socket, Arc::new(listener)));
+            for socket in bound {
+                // Read the address back, because the kernel assigns a port if port 0 was requested.
+                let local = socket.local_addr();
+                let listener = Listener {
+                    address: local.map_err(|source| BindError::Address { address, source })?,
+                    ..listener.clone()
+                };
+                sockets.push((socket, Arc::new(listener)));
+            }
         }
         Ok(Sockets(sockets))
     }
@@ -104,10 +147,17 @@ impl Sockets {
         let listener = Arc::clone(&self.0[index].1);
         // Rotate the sockets so that a busy listener cannot starve the others.
         self.0.rotate_left(index + 1);
-        Poll::Ready(accepted.map(|(stream, client)| Accepted {
-            stream,
-            client,
-            listener,
+        Poll::Ready(accepted.map(|(stream, mut client)| {
+            // Policies, quotas and trusted proxies must not depend on which address of `localhost`
+            // a client's resolver lists first.
+            if listener.is_localhost && client.ip() == Ipv6Addr::LOCALHOST {
+                client.set_ip(Ipv4Addr::LOCALHOST.into());
+            }
+            Accepted {
+                stream,
+                client,
+                listener,
+            }
         }))
     }
 }

@@ -1,16 +1,66 @@
 //! Parsing and validation of the addresses and URLs in settings.
 
 use std::fmt;
-use std::net::{SocketAddr, ToSocketAddrs};
+use std::net::{Ipv4Addr, SocketAddr, ToSocketAddrs};
 use std::str::FromStr;
 
 use serde::Deserialize;
 use squorum_aws_client::http_client::Address;
+use squorum_http::Listener;
 
 /// An address to listen on. A host name is resolved once, when the setting is parsed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
-pub(crate) struct ListenAddress(pub(crate) SocketAddr);
+pub(crate) struct ListenAddress {
+    pub(crate) address: SocketAddr,
+    /// See [`Listener::is_localhost`].
+    is_localhost: bool,
+}
+
+impl ListenAddress {
+    pub(super) fn localhost(port: u16) -> ListenAddress {
+        ListenAddress {
+            address: (Ipv4Addr::LOCALHOST, port).into(),
+            is_localhost: true,
+        }
+    }
+
+    fn single(address: SocketAddr) -> ListenAddress {
+        ListenAddress {
+            address,
+            is_localhost: false,
+        }
+    }
+}
+
+impl From<ListenAddress> for Listener {
+    fn from(
+        ListenAddress {
+            address,
+            is_localhost,
+        }: ListenAddress,
+    ) -> Listener {
+        Listener {
+            is_localhost,
+            ..address.into()
+        }
+    }
+}
+
+impl From<&Listener> for ListenAddress {
+    fn from(
+        &Listener {
+            address,
+            is_localhost,
+            ..
+        }: &Listener,
+    ) -> ListenAddress {
+        ListenAddress {
+            address,
+            is_localhost,
+        }
+    }
+}
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum AddressError {
@@ -27,16 +77,24 @@ impl FromStr for ListenAddress {
 
     fn from_str(text: &str) -> Result<ListenAddress, AddressError> {
         if let Ok(address) = text.parse() {
-            return Ok(ListenAddress(address));
+            return Ok(ListenAddress::single(address));
         }
         if !has_host_and_port(text) {
             return Err(AddressError::Incomplete("127.0.0.1:9324"));
         }
+        if let Some((host, port)) = text.split_once(':')
+            && host.eq_ignore_ascii_case("localhost")
+            && let Ok(port) = port.parse()
+        {
+            return Ok(ListenAddress::localhost(port));
+        }
         let found = text.to_socket_addrs().map_err(AddressError::Unresolved)?;
-        // A name such as `localhost` resolves to both an IPv4 and an IPv6 address. Prefer the IPv4
-        // address, because every client will try that one.
+        // A name can resolve to both an IPv4 and an IPv6 address. Prefer the IPv4 address, because
+        // more clients can reach it.
         let found = found.min_by_key(SocketAddr::is_ipv6);
-        found.map(ListenAddress).ok_or(AddressError::NoAddress)
+        found
+            .map(ListenAddress::single)
+            .ok_or(AddressError::NoAddress)
     }
 }
 
@@ -51,7 +109,10 @@ impl TryFrom<String> for ListenAddress {
 
 impl fmt::Display for ListenAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
+        match self.is_localhost {
+            true => write!(f, "localhost:{}", self.address.port()),
+            false => self.address.fmt(f),
+        }
     }
 }
 
@@ -91,7 +152,8 @@ mod tests {
     #[test]
     fn host_names_are_resolved() {
         let local: ListenAddress = "localhost:9324".parse().unwrap();
-        assert_eq!(local.to_string(), "127.0.0.1:9324");
+        assert_eq!(local.address.to_string(), "127.0.0.1:9324");
+        assert_eq!(local.to_string(), "localhost:9324");
         let any: ListenAddress = "[::]:0".parse().unwrap();
         assert_eq!(any.to_string(), "[::]:0");
         for text in [

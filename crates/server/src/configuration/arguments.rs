@@ -79,7 +79,9 @@ pub(crate) struct ServeArguments {
     )]
     pub(super) log_format: Option<LogFormat>,
 
-    /// Addresses on which to serve the SQS and SNS APIs [default: 127.0.0.1:9324]
+    /// Addresses on which to serve the SQS and SNS APIs [default: localhost:9324]
+    ///
+    /// The host localhost stands for both 127.0.0.1 and ::1, if the machine has them.
     ///
     /// To name an address, write it as NAME=ADDRESS. A named address is called an endpoint. Policy
     /// conditions can test which endpoint a request arrived on.
@@ -131,7 +133,7 @@ pub(crate) struct ServeArguments {
     #[serde(default, deserialize_with = "list")]
     pub(super) trusted_proxies: Vec<String>,
 
-    /// Address on which to serve the admin API, health checks and metrics [default: 127.0.0.1:9325]
+    /// Address on which to serve the admin API, health checks and metrics [default: localhost:9325]
     #[arg(long, env = "SQUORUM_ADMIN_LISTEN", value_name = "ADDRESS")]
     #[arg(help_heading = NETWORK)]
     pub(super) admin_listen: Option<ListenAddress>,

@@ -33,7 +33,7 @@ pub(super) fn host_name() -> String {
 pub(super) fn check_addresses(configuration: &Configuration) -> anyhow::Result<()> {
     let listeners = configuration.ingress.listeners.iter();
     let mut addresses = Vec::from_iter(listeners.map(|it| ("listen", it.address)));
-    addresses.push(("admin-listen", configuration.admin_listen));
+    addresses.push(("admin-listen", configuration.admin_listen.address));
     if !configuration.seeds.is_empty() {
         addresses.push(("cluster-listen", configuration.cluster_listen));
     }

@@ -9,7 +9,7 @@ use ipnet::IpNet;
 use squorum_http::{Ingress, Listener, is_endpoint_name};
 
 use super::address::{AddressError, ListenAddress};
-use super::{PORT_DEFAULT, ServeArguments, local};
+use super::{PORT_DEFAULT, ServeArguments};
 
 impl ServeArguments {
     pub(super) fn ingress(&self) -> anyhow::Result<Ingress> {
@@ -17,7 +17,7 @@ impl ServeArguments {
         let listeners = self.listen.iter().map(|text| listener(text, &networks));
         let mut listeners = listeners.collect::<anyhow::Result<Vec<_>>>()?;
         if listeners.is_empty() {
-            listeners.push(local(PORT_DEFAULT).into());
+            listeners.push(ListenAddress::localhost(PORT_DEFAULT).into());
         }
         for name in &self.proxy_protocol {
             let mut is_known = false;
@@ -88,7 +88,7 @@ fn listener(text: &str, networks: &BTreeMap<Arc<str>, Arc<str>>) -> anyhow::Resu
          digits or hyphens, for example inside={address}"
     );
     let address = address.parse();
-    let ListenAddress(address) = address.map_err(|error: AddressError| {
+    let address: ListenAddress = address.map_err(|error: AddressError| {
         anyhow::anyhow!("invalid value \"{text}\" for listen: {error}")
     })?;
     Ok(Listener {
@@ -119,8 +119,8 @@ fn proxies(text: &str) -> Option<IpNet> {
 pub(super) fn formatted(ingress: &Ingress) -> [String; 4] {
     let listeners = ingress.listeners.iter();
     let listen = listeners.clone().map(|listener| match &listener.name {
-        Some(name) => format!("{name}={}", listener.address),
-        None => listener.address.to_string(),
+        Some(name) => format!("{name}={}", ListenAddress::from(listener)),
+        None => ListenAddress::from(listener).to_string(),
     });
     let networks = ingress.networks.iter();
     let networks = networks.map(|(name, network)| format!("{name}={network}"));

@@ -52,7 +52,7 @@ pub(crate) struct Configuration {
     pub(crate) resources: Option<PathBuf>,
     /// The listeners of the SQS port. The startup banner shows the first address.
     pub(crate) ingress: Ingress,
-    pub(crate) admin_listen: SocketAddr,
+    pub(crate) admin_listen: ListenAddress,
     pub(crate) console: Switch,
     pub(crate) log_format: LogFormat,
     pub(crate) tls: Option<PairFiles>,
@@ -141,9 +141,8 @@ impl ServeArguments {
         given.remove_empty_items();
         given.check()?;
         let bytes = |mib: Option<u32>, default| u64::from(mib.unwrap_or(default)) * MIB;
-        let listen =
-            |address: Option<ListenAddress>, port| address.map_or(local(port), |one| one.0);
-        let cluster_listen = listen(given.cluster_listen, CLUSTER_PORT_DEFAULT);
+        let listen = |given: Option<_>, port| given.unwrap_or(ListenAddress::localhost(port));
+        let cluster_listen = listen(given.cluster_listen, CLUSTER_PORT_DEFAULT).address;
         anyhow::ensure!(
             given.seeds.is_empty()
                 || given.advertise.is_some()
@@ -202,10 +201,6 @@ impl ServeArguments {
         };
         check_addresses(&configuration).map(|()| configuration)
     }
-}
-
-fn local(port: u16) -> SocketAddr {
-    SocketAddr::from(([127, 0, 0, 1], port))
 }
 
 fn rebalance_options(replace_after_seconds: Option<u32>) -> RebalanceOptions {

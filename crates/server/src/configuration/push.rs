@@ -119,7 +119,7 @@ impl Configuration {
     pub(crate) fn push_settings(&self) -> PushSettings {
         let listeners = self.ingress.listeners.iter().map(|it| it.address);
         let peer = (!self.seeds.is_empty()).then_some(self.cluster_listen);
-        let addresses = listeners.chain([self.admin_listen]).chain(peer);
+        let addresses = listeners.chain([self.admin_listen.address]).chain(peer);
         PushSettings {
             own_ports: addresses.map(|address| address.port()).collect(),
             ..self.push.clone()
