@@ -101,6 +101,14 @@ def test_an_empty_body_fails_only_at_the_path_of_the_emulator(check, settings):
     check("emulator", settings, error=[Response(200)])
 
 
+def test_a_streamed_result_that_is_cut_off_is_an_error(check):
+    check(
+        "emulator",
+        success=[Response(200, "done"), Response(200, "[INFO] done")],
+        error=[Response(200, '{"results": [{"id": "a'), Response(200, "[1, 2")],
+    )
+
+
 @pytest.mark.lambda_fact("13.7-8")
 def test_responses_of_a_web_service(check):
     check(

@@ -1,5 +1,6 @@
 //! The interface of a function, and its implementation for functions that are reached over HTTP.
 
+mod cut_off;
 mod remote;
 mod response;
 

@@ -13,6 +13,7 @@ use http::{Response, StatusCode};
 use squorum_functions::{Format, FunctionSettings};
 use squorum_topics::json::{Document, Value};
 
+use super::cut_off::is_cut_off;
 use super::{Failure, Outcome};
 
 const FUNCTION_ERROR: &str = "x-amz-function-error";
@@ -36,6 +37,8 @@ enum BodyError {
     /// An error object without a type, or one that is not valid JSON.
     Untyped,
     Timeout,
+    /// The handler failed after it had started to stream its result.
+    CutOff,
 }
 
 pub(super) fn interpret(function: &FunctionSettings, response: Response<Bytes>) -> Outcome {
@@ -87,6 +90,7 @@ fn function_error(function: &FunctionSettings, head: &Parts, body: &[u8]) -> Opt
         // A gateway may report its own outage with an `errorMessage`.
         _ if !is_ok && !is_flagged && !is_emulator => return None,
         Some(BodyError::Timeout) => "the function timed out",
+        Some(BodyError::CutOff) => "the function's JSON result is incomplete",
         Some(BodyError::Untyped) => "the function failed",
         None if is_flagged => "the function failed",
         None if is_ok && is_emulator && body.trim_ascii().is_empty() => {
@@ -106,7 +110,10 @@ fn body_error(body: &[u8]) -> Option<BodyError> {
         if text.contains(r#""errorType""#) || text.contains(r#""errorMessage""#) {
             return Some(BodyError::Untyped);
         }
-        return text.contains(TIMED_OUT).then_some(BodyError::Timeout);
+        if text.contains(TIMED_OUT) {
+            return Some(BodyError::Timeout);
+        }
+        return is_cut_off(&text).then_some(BodyError::CutOff);
     };
     let root = document.root();
     let error_type = root.get("errorType");
@@ -210,6 +217,8 @@ mod tests {
             r#"{"errorType":"AggregateException","cause":{} "causes":[]}"#,
             "\u{feff}{\"errorMessage\":\"after a byte order mark\"}",
             "Task timed out after 1.00 seconds",
+            r#"{"batchItemFailures":[{"itemIdentifier":"#,
+            "[1, 2",
         ] {
             assert_eq!(outcomes(200, body), "ffrr", "{body}");
         }
@@ -218,6 +227,7 @@ mod tests {
             r#"{"result":{"errorMessage":"nested"}}"#,
             r#"[{"errorType":"in a list"}]"#,
             "OK",
+            "[INFO] done",
         ] {
             assert_eq!(outcomes(200, body), "rrrr", "{body}");
         }
