@@ -42,6 +42,7 @@ NEVER = {
     "InvalidAddress": "Squorum accepts any 12 digits as an account ID.",
     "InvalidIdFormat": "A receipt handle in any other format fails with `ReceiptHandleIsInvalid`.",
     "UnsupportedOperation": "Squorum supports every action in the service model.",
+    "KmsThrottled": "No SDK retries it, so Squorum returns `ThrottlingException` instead.",
     "RequestThrottled": "An overloaded cluster returns `ThrottlingException` instead.",
 }
 # Where errors are tested that every action has that can have them.
@@ -53,7 +54,6 @@ OF_EVERY_ACTION = {
     "KmsInvalidState": "cluster-tests/tests/security/test_kms.py",
     "KmsNotFound": "cluster-tests/tests/security/test_kms.py",
     "KmsOptInRequired": "cluster-tests/tests/security/test_kms.py",
-    "KmsThrottled": "cluster-tests/tests/security/test_kms.py",
 }
 # Where an error of an action is tested when it takes more than one call.
 ELSEWHERE = {

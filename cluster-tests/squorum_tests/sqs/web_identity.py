@@ -2,11 +2,12 @@
 
 import uuid
 
+from botocore.exceptions import ClientError
+
 from squorum_tests.programs.oidc_issuer import AUDIENCE, SUBJECT
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ANY, ROOT
 from squorum_tests.sqs.policies import allow, document
-from squorum_tests.sqs.queue import code_of
 
 INVALID, UNAVAILABLE = "InvalidIdentityToken", "IDPCommunicationError"
 
@@ -40,4 +41,12 @@ class WebRole:
 
     def error(self, token: str, **more) -> str | None:
         """Returns the error code, or None if the role is assumed."""
-        return code_of(lambda: self.assume(token, **more))
+        try:
+            self.assume(token, **more)
+        except ClientError as error:
+            code = error.response["Error"]["Code"]
+            # Several SDKs retry this error only because of its status.
+            status = error.response["ResponseMetadata"]["HTTPStatusCode"]
+            assert code != UNAVAILABLE or status == 503
+            return code
+        return None

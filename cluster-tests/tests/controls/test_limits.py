@@ -234,7 +234,7 @@ def test_a_publish_fails_while_a_subscribed_queue_is_full(topic, queue):
 
     # The limit is not exact for copies, but every accepted message reaches both queues.
     wait_for(publish)
-    assert publish() == "Throttled"
+    assert publish() == "Throttling"
     for each in (full, other):
         wait_for(lambda each=each: each.counters() == (len(accepted), 0, 0))
     full.purge()

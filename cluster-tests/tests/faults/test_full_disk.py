@@ -82,7 +82,7 @@ def test_a_queue_that_fills_the_disk_throttles_its_topic(node_on_disk):
     taken = 0
     while (code := code_of(lambda: topic.publish(body_of("m", 100_000)))) is None:
         taken += 1
-    assert code == "Throttled"
+    assert code == "Throttling"
     full.delete_queue()
     wait_for(lambda: code_of(topic.publish) is None)
     wait_for(lambda: other.counters() == (taken + 1, 0, 0))

@@ -133,7 +133,7 @@ FAULTS = {
     "KMSInvalidStateException": ("KMS.InvalidStateException", "KmsInvalidState", 400),
     "NotFoundException": ("KMS.NotFoundException", "KmsNotFound", 400),
     "OptInRequired": ("KMS.OptInRequired", "KmsOptInRequired", 403),
-    "ThrottlingException": ("KMS.ThrottlingException", "KmsThrottled", 400),
+    "ThrottlingException": ("ThrottlingException", "ThrottlingException", 400),
 }
 
 

@@ -60,7 +60,9 @@ def test_transient_errors_fail_a_publish_so_that_it_is_retried(node, kms):
         kms.faults["jobs"] = fault
         with pytest.raises(ClientError) as caught:
             topic.publish()
-        assert caught.value.response["ResponseMetadata"]["HTTPStatusCode"] in (429, 503), fault
+        response = caught.value.response
+        error = (response["ResponseMetadata"]["HTTPStatusCode"], response["Error"]["Code"])
+        assert error in ((400, "Throttling"), (503, "ServiceUnavailable")), fault
     kms.faults.clear()
     topic.publish("at last")
     assert (queue.all_bodies(), dead.counters()) == (["at last"], (0, 0, 0))

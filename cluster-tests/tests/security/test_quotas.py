@@ -147,7 +147,7 @@ def test_stored_bytes_cover_every_way_in_and_every_way_out(start):
             "ThrottlingException",
             lambda: sqs.send_message_batch(QueueUrl=other.url, Entries=entries),
         ),
-        ("Throttled", lambda: topic.sns.publish(TopicArn=topic.arn, Message=BODY)),
+        ("Throttling", lambda: topic.sns.publish(TopicArn=topic.arn, Message=BODY)),
     ]
     for _, send in [*ways, ways[0]]:
         send()

@@ -109,7 +109,7 @@ def test_a_rejected_publish_reaches_no_subscriber(limited_node, route):
     def is_rejected() -> bool:
         message = f"{len(accepted):04}"
         code = code_of(lambda: topic.publish(message + LARGE, Subject=message))
-        assert code in (None, "Throttled")
+        assert code in (None, "Throttling")
         accepted.extend([] if code else [message])
         return code is not None
 

@@ -139,7 +139,8 @@ impl AccessError {
         }
     }
 
-    /// Returns the HTTP status that AWS uses.
+    /// Returns the HTTP status that AWS uses. The exception is `IDPCommunicationError`, which only some
+    /// SDKs retry with AWS's status 400.
     pub fn status(&self) -> u16 {
         match self {
             AccessError::Signature(error)
@@ -147,8 +148,8 @@ impl AccessError {
             {
                 400
             }
+            AccessError::Unavailable | AccessError::WebIdentity(TokenError::Unavailable) => 503,
             AccessError::RateExceeded { .. } | AccessError::WebIdentity(_) => 400,
-            AccessError::Unavailable => 503,
             AccessError::Internal => 500,
             _ => 403,
         }

@@ -41,9 +41,10 @@ pub(crate) enum IamError {
     PolicyExists { name: String },
     #[error("{0}")]
     DeleteConflict(&'static str),
+    /// It is reported as `Throttling`, because no SDK retries the code `ConcurrentModification`.
     #[error(
         "The request was rejected because multiple requests to change this object were submitted \
-         simultaneously. Wait a few minutes and submit your request again."
+         simultaneously. Submit your request again."
     )]
     ConcurrentModification,
 
@@ -122,6 +123,7 @@ impl IamError {
         }
         let (code, status) = self.code();
         let class = match status {
+            _ if code == "Throttling" => ResponseClass::Throttled,
             503 => ResponseClass::Unavailable,
             500 => ResponseClass::Internal,
             _ => ResponseClass::ClientError,
@@ -151,7 +153,7 @@ impl IamError {
             | E::NoSuchVersion { .. } => ("NoSuchEntity", 404),
             E::EntityExists { .. } | E::PolicyExists { .. } => ("EntityAlreadyExists", 409),
             E::DeleteConflict(_) => ("DeleteConflict", 409),
-            E::ConcurrentModification => ("ConcurrentModification", 409),
+            E::ConcurrentModification => ("Throttling", 400),
             E::Quota { .. }
             | E::AccountQuota(_)
             | E::InlinePoliciesTooLong { .. }

@@ -19,6 +19,8 @@ mod iam_tests;
 mod internal;
 mod metrics;
 mod other_services;
+#[cfg(test)]
+mod retry_tests;
 mod route;
 mod server;
 

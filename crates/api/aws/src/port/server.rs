@@ -391,7 +391,7 @@ fn http_response(
 
 /// Converts a failure to read the request body into an API error. AWS reports an oversized body
 /// with a different error depending on the action.
-fn body_error(head: &Parts, error: RequestBodyError) -> ApiError {
+pub(super) fn body_error(head: &Parts, error: RequestBodyError) -> ApiError {
     match error {
         RequestBodyError::Incomplete => ApiError::Serialization {
             message: "Request body is incomplete".to_owned(),

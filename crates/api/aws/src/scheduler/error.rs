@@ -5,7 +5,7 @@ use std::fmt::Display;
 use squorum_pipeline::AccessError;
 use squorum_records::{ChangeError, RecordError};
 use squorum_schedules::ScheduleError;
-use squorum_types::service::{QuotaError, ServiceError};
+use squorum_types::service::{KeyDenial, QuotaError, ServiceError};
 use thiserror::Error;
 
 use crate::protocol::{Fault, Response, echo, rest};
@@ -29,8 +29,9 @@ pub(crate) enum SchedulerError {
     Forbidden(String),
     #[error("EventBridge Scheduler has no operation with this method and path.")]
     UnknownOperation,
-    #[error("Rate exceeded.")]
-    Throttled,
+    /// A temporary condition. SDKs retry this error, but not a conflict or an exceeded quota.
+    #[error("{0}")]
+    Throttled(String),
     #[error(transparent)]
     Access(#[from] AccessError),
 }
@@ -57,7 +58,7 @@ impl SchedulerError {
             E::NotFound(_) => (404, "ResourceNotFoundException"),
             E::UnknownOperation => (404, "UnknownOperationException"),
             E::Conflict(_) => (409, "ConflictException"),
-            E::Throttled => (429, "ThrottlingException"),
+            E::Throttled(_) => (429, "ThrottlingException"),
             E::Forbidden(message) => return Fault::access_denied(message.clone()),
             E::Access(error) => return error.into(),
         };
@@ -71,14 +72,16 @@ impl From<ScheduleError> for SchedulerError {
         let message = error.to_string();
         match error {
             E::NoGroup(_) | E::NoSchedule(_) => SchedulerError::NotFound(message),
-            E::GroupExists(_) | E::ScheduleExists(_) | E::GroupIsDeleting(_) | E::Contended(_) => {
+            E::GroupExists(_) | E::ScheduleExists(_) | E::GroupIsDeleting(_) => {
                 SchedulerError::Conflict(message)
             }
             E::TooManyGroups(_) => SchedulerError::Quota(message),
             E::DefaultGroup | E::TooManyTags(_) | E::Timetable(_) | E::NeverRuns => {
                 invalid(message)
             }
-            E::Change(ChangeError::Conflict) => SchedulerError::Throttled,
+            E::Contended(_) | E::Change(ChangeError::Conflict) => {
+                SchedulerError::Throttled(message)
+            }
             E::Change(ChangeError::FeatureNotEnabled) => invalid(
                 "Schedules are not available until the cluster upgrade is complete. Upgrade all \
                  nodes, then run `squorum upgrade finish`.",
@@ -94,12 +97,19 @@ impl From<ServiceError> for SchedulerError {
     fn from(error: ServiceError) -> SchedulerError {
         use ServiceError as E;
         match error {
-            E::Throttled => SchedulerError::Throttled,
+            E::Throttled => SchedulerError::Throttled("Rate exceeded.".to_owned()),
+            E::DiskFull { .. }
+            | E::QueueFull { .. }
+            | E::Quota(QuotaError::StoredBytes { .. })
+            | E::KeyDenied {
+                rejection: KeyDenial::Throttled,
+                ..
+            } => SchedulerError::Throttled(error.to_string()),
             E::Unavailable { .. } | E::KeyUnavailable { .. } => AccessError::Unavailable.into(),
             E::Quota(QuotaError::RegionNotAllowed { .. }) | E::KeyDenied { .. } => {
                 SchedulerError::Forbidden(error.to_string())
             }
-            E::Quota(_) | E::DiskFull { .. } => SchedulerError::Quota(error.to_string()),
+            E::Quota(_) => SchedulerError::Quota(error.to_string()),
             E::Unsupported { reason } => invalid(reason),
             error => {
                 tracing::error!(%error, "internal error in an EventBridge Scheduler request");

@@ -109,6 +109,8 @@ impl SnsError {
 
     pub(crate) fn fault(&self) -> Fault {
         use SnsError as E;
+        // The service model also has `Throttled` and `KMSThrottling`, but most SDKs retry neither.
+        const THROTTLING: &str = "Throttling";
         let (status, code) = match self {
             E::InvalidParameter(_) | E::Invalid(_) | E::UnknownAttribute(_) => {
                 (400, "InvalidParameter")
@@ -142,9 +144,9 @@ impl SnsError {
                 KeyDenial::InvalidKeyUsage | KeyDenial::InvalidState => (400, "KMSInvalidState"),
                 KeyDenial::NotFound => (400, "KMSNotFound"),
                 KeyDenial::OptInRequired => (403, "KMSOptInRequired"),
-                KeyDenial::Throttled => (400, "KMSThrottling"),
+                KeyDenial::Throttled => (400, THROTTLING),
             },
-            E::Throttled(_) | E::Quota(QuotaError::StoredBytes { .. }) => (429, "Throttled"),
+            E::Throttled(_) | E::Quota(QuotaError::StoredBytes { .. }) => (400, THROTTLING),
             E::Internal => (500, "InternalError"),
         };
         Fault {
@@ -152,7 +154,7 @@ impl SnsError {
             query_code: code,
             status,
             class: match status {
-                429 => ResponseClass::Throttled,
+                _ if code == THROTTLING => ResponseClass::Throttled,
                 500 => ResponseClass::Internal,
                 _ => ResponseClass::ClientError,
             },

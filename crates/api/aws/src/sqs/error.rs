@@ -383,7 +383,8 @@ impl ApiError {
                 KeyDenial::InvalidState => S::KmsInvalidState,
                 KeyDenial::NotFound => S::KmsNotFound,
                 KeyDenial::OptInRequired => S::KmsOptInRequired,
-                KeyDenial::Throttled => S::KmsThrottled,
+                // No SDK retries `KmsThrottled`, which is what AWS returns.
+                KeyDenial::Throttled => S::ThrottlingException,
             },
             E::Quota(QuotaError::StoredBytes { .. }) => S::ThrottlingException,
             E::Quota(_)
@@ -416,9 +417,9 @@ impl ApiError {
     }
 
     /// Returns `true` if the error was caused by the client. Producers discard the batch entries for
-    /// which this holds, so a full queue must not count.
+    /// which this holds, so an error that a retry may avoid must not count.
     pub(crate) fn is_sender_fault(&self) -> bool {
-        self.shape().http_status() < 500 && !matches!(self, ApiError::QueueFull { .. })
+        self.shape().class() == ResponseClass::ClientError
     }
 
     /// Encodes the error as a response. This is also used when we cannot tell which service a
