@@ -150,6 +150,7 @@ def versions() -> dict[str, str]:
         ("Celery, kombu (without failover)", ["celery-5.7", "kombu-5.7"]),
         ("[aiobotocore]", ["aiobotocore"]),
         ("[Dramatiq]", ["dramatiq", "dramatiq-sqs"]),
+        ("[Amazon SQS Extended Client for Python]", ["amazon-sqs-extended-client"]),
         ("[TaskIQ]", ["taskiq", "taskiq-aio-sqs"]),
         ("[tomodachi]", ["tomodachi"]),
         ("[Airflow]", ["apache-airflow-core", "apache-airflow-providers-amazon"]),

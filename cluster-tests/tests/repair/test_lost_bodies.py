@@ -8,7 +8,7 @@ import pytest
 from squorum_tests.faults import damage
 from squorum_tests.faults.fake_kms import FakeKms
 from squorum_tests.nodes.cluster import output_of
-from squorum_tests.nodes.released import RELEASES
+from squorum_tests.nodes.released import REPAIR_LEVEL, newest_below
 from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import Response, WebEndpoint
 from squorum_tests.sqs import bulk
@@ -160,8 +160,8 @@ def test_a_stub_may_need_any_kms_key(make_node):
         damage.scrub(node, status=1)
 
 
-def test_bodies_of_the_last_release_are_protected_after_the_upgrade(make_node):
-    node = make_node(program=RELEASES[-1].binary())
+def test_bodies_of_a_release_without_repairs_are_protected_after_the_upgrade(make_node):
+    node = make_node(program=newest_below(REPAIR_LEVEL).binary())
     # That release enables body files in the background, and does not report when it has done so.
     for seconds in (1, 3, 10):
         node.start()
