@@ -10,6 +10,7 @@ from squorum_tests.programs.background import wait_for
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.raw_http import RawConnection, request_bytes
+from squorum_tests.workloads.dead_letters import policy
 
 # At once; in the short form, far less than the visibility timeout: what goes to a consumer that has
 # hung up comes again after that, and counts.
@@ -130,6 +131,24 @@ def test_answer_that_was_not_taken_is_released(node, queue):
         found.update({m["Body"]: m for m in messages})
     counts = {m["Attributes"]["ApproximateReceiveCount"] for m in found.values()}
     assert counts == {"1"}
+
+
+def test_unsent_answer_makes_no_dead_letters_after_its_timeout(node, queue):
+    """The node is still writing the response when the visibility timeout ends."""
+    dead, source = queue(), queue(VisibilityTimeout=1)
+    source.set(RedrivePolicy=policy(dead.name, 1))
+    for number in range(10):
+        source.send(f"{number}" * 100_000)
+    with RawConnection(node.port, narrow=True) as deaf:
+        deaf.send(poll_bytes(source.url, wait_seconds=0))
+        wait_for(lambda: source.counters()[1] > 0)
+        wait_for(lambda: source.counters()[1] == 0)
+        found = source.receive(VisibilityTimeout=600)
+
+    while len(found) < 10:
+        assert dead.counters() == (0, 0, 0)
+        found += source.receive(wait=1, VisibilityTimeout=600)
+    assert {m["Attributes"]["ApproximateReceiveCount"] for m in found} == {"1"}
 
 
 def test_hang_up_just_before_the_send(node, timed_queue):

@@ -94,7 +94,7 @@ pub struct CommandCounts {
     /// Number of batches that were abandoned because they did not complete before the request
     /// deadline.
     pub batches_abandoned: u64,
-    /// Number of receives that were undone because the client had disconnected.
+    /// Number of receives that were undone because they reached no client.
     pub releases: u64,
     /// Number of sessions that had to be reopened because the shard had discarded their state.
     pub sessions_reopened: u64,

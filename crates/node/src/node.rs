@@ -130,10 +130,12 @@ impl Node {
         .await;
     }
 
-    /// Stops the background tasks, then the shards, and finally the metadata group.
+    /// Settles the open receives. Then stops the background tasks, the shards, and finally the
+    /// metadata group.
     ///
     /// Acknowledged writes are durable even if this method is never called.
     pub async fn shutdown(&self) {
+        self.gateway.groups.shards.settle_receives().await;
         // Sending fails only if there are no receivers, in which case all tasks have already
         // stopped.
         let _ = self.stop.send(true);

@@ -3,6 +3,7 @@
 pub(crate) mod numbers;
 pub(crate) mod outcome;
 pub(crate) mod request;
+pub(crate) mod settlement;
 
 pub use self::outcome::{CommandResult, OperationError, unexpected};
 pub use self::request::RequestOptions;

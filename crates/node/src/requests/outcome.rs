@@ -6,7 +6,7 @@ use squorum_queue::StoredMessage;
 use squorum_types::service::ServiceError;
 use thiserror::Error;
 
-use super::request::OpenReceive;
+use super::settlement::OpenReceive;
 use crate::error::{internal, unavailable};
 use crate::restore_fence::RestoreFence;
 

@@ -117,6 +117,20 @@ impl Shards {
         all.filter(|(_, it)| !it.round.is_zero()).collect()
     }
 
+    /// Waits until the shards have learned which of this node's receives reached their clients. This
+    /// gives up after the time that a failover takes.
+    pub(crate) async fn settle_receives(&self) {
+        let settled = async {
+            for shard in self.0.handles.iter().filter_map(OnceLock::get) {
+                shard.session.settled().await;
+            }
+        };
+        let limit = self.0.context.view.limits().transfer();
+        if tokio::time::timeout(limit, settled).await.is_err() {
+            tracing::info!("stopping before every receive was confirmed or undone");
+        }
+    }
+
     /// Waits until no replica is being stopped or deleted, and prevents both until the guard is
     /// dropped.
     pub(crate) async fn lock_removals(&self) -> MutexGuard<'_, ()> {

@@ -103,6 +103,8 @@ impl Node {
 /// A node that is serving peer RPCs but has not finished starting.
 struct Starting {
     options: NodeOptions,
+    /// Whether an earlier process has been a member of the cluster with this data directory.
+    is_restart: bool,
     store: StateStore,
     log: Log,
     clock: Arc<dyn Clock>,
@@ -201,6 +203,7 @@ impl Starting {
         let workers = Workers {
             parts: &parts,
             options: &options,
+            is_restart: self.is_restart,
             log: &self.log,
             members: &members,
             gateway: &gateway,

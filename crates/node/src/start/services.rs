@@ -30,6 +30,7 @@ impl Starting {
     ) -> Result<Starting, NodeError> {
         let node = options.node;
         let record = load_verified_record(&parts.store, node, &parts.log.groups())?;
+        let is_restart = record.is_some();
         let damage = Arc::new(Damage::open(&parts.store, options.lacks_bodies)?);
         let seeds = Seeds::new(&options.seeds);
         let address = Some(options.advertise.clone()).filter(|_| !options.seeds.is_empty());
@@ -75,6 +76,7 @@ impl Starting {
         tasks.spawn(served);
         Ok(Starting {
             options,
+            is_restart,
             store: parts.store,
             log: parts.log,
             clock: parts.clock,

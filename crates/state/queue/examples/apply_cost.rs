@@ -217,6 +217,7 @@ impl Bench {
                 visibility_timeout_ms: 30_000,
                 attempt_hash: bytes::Bytes::new(),
                 replay_only: false,
+                node: 0,
             });
             let mut operations = std::mem::take(&mut deletes);
             operations.extend(std::iter::repeat_n(receive, COMMANDS_PER_ENTRY));

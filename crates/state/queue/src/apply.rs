@@ -87,7 +87,7 @@ impl Shard {
         txn: &mut Overlay<'_, V>,
         outcomes: Vec<CommandOutcome>,
     ) -> Result<ShardApplyResult, StoreError> {
-        self.sessions.save(txn, self.clock(), &self.limits);
+        self.sessions.save(txn, self.clock(), &self.limits)?;
         let now = EntryTime::from_row(&self.row);
         let statuses = self
             .partitions

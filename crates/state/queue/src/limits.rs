@@ -42,6 +42,9 @@ pub struct Limits {
     /// has been idle the longest. This value must be much greater than the longest time that a
     /// command can remain pending.
     pub session_idle_ms: u64,
+    /// Maximum time that a message waits for its gateway to confirm its last delivery. This should
+    /// cover the restart of a node.
+    pub confirmation_wait_ms: u64,
     /// Limits how much background work a single command performs. Each kind of work, such as
     /// expiring messages, may take up to this many steps.
     pub step_budget: usize,
@@ -84,6 +87,7 @@ impl Default for Limits {
             sessions_max: 256,
             session_ttl_ms: 60 * 60 * 1000,
             session_idle_ms: 10 * 60 * 1000,
+            confirmation_wait_ms: 30_000,
             step_budget: 1024,
             moved_bytes_max: 4 << 20,
             outbox_max: 64 * 1024,

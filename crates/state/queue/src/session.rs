@@ -20,6 +20,7 @@
 use std::collections::BTreeMap;
 
 use prost::Message;
+use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{NumberRange, NumberedOutcome, Outcome, OutcomesRow, SessionRow};
 use squorum_store::{Cursor, StoreError, Txn, View};
 use squorum_types::Timestamp;
@@ -48,6 +49,8 @@ pub(crate) enum CommandStatus {
 #[derive(Debug)]
 pub(crate) struct Session {
     id: u64,
+    /// See [`SessionRow::node`].
+    pub(crate) node: u64,
     acknowledged_below: u64,
     /// The acknowledged command numbers above `acknowledged_below`, stored as disjoint ranges. Each
     /// key is the first number of a range, and its value is the last.
@@ -60,18 +63,22 @@ pub(crate) struct Session {
     unacknowledged_per_row: BTreeMap<u64, usize>,
     /// Outcomes produced by the current entry that have not been written yet.
     unsaved: Vec<NumberedOutcome>,
+    /// The cached result of [`owes_confirmation`](Self::owes_confirmation) since the last batch.
+    owes_confirmation: Option<bool>,
 }
 
 impl Session {
     pub(crate) fn new(id: u64, now: Timestamp) -> Session {
         Session {
             id,
+            node: 0,
             acknowledged_below: 0,
             acknowledged: BTreeMap::new(),
             last_seen: now,
             row_of: BTreeMap::new(),
             unacknowledged_per_row: BTreeMap::new(),
             unsaved: Vec::new(),
+            owes_confirmation: None,
         }
     }
 
@@ -87,6 +94,7 @@ impl Session {
             .iter()
             .map(|range| (range.first, range.last));
         let mut session = Session {
+            node: row.node,
             acknowledged_below: row.acknowledged_below,
             acknowledged: ranges.collect(),
             ..Session::new(id, Timestamp(row.last_seen_ms))
@@ -125,6 +133,28 @@ impl Session {
 
     pub(crate) fn touch(&mut self, now: Timestamp) {
         self.last_seen = now;
+    }
+
+    /// Returns `true` if a saved outcome belongs to a receive whose confirmation the shard awaits.
+    pub(crate) fn owes_confirmation<V: View>(
+        &mut self,
+        view: &V,
+        shard: ShardKeys,
+    ) -> Result<bool, StoreError> {
+        if let Some(owes) = self.owes_confirmation {
+            return Ok(owes);
+        }
+        let is_awaited = |stored: &NumberedOutcome| {
+            let kind = stored.outcome.as_ref().and_then(|it| it.kind.as_ref());
+            matches!(kind, Some(Kind::Received(it)) if it.confirm_within_ms.is_some())
+                && !self.is_acknowledged(stored.number)
+        };
+        let mut owes = false;
+        for first in self.unacknowledged_per_row.keys() {
+            let row = self.outcomes_row(view, shard, *first)?;
+            owes |= row.outcomes.iter().any(is_awaited);
+        }
+        Ok(*self.owes_confirmation.insert(owes))
     }
 
     /// Returns the number of unacknowledged outcomes.
@@ -201,6 +231,7 @@ impl Session {
         below: u64,
         ranges: &[NumberRange],
     ) {
+        self.owes_confirmation = None;
         if below > self.acknowledged_below {
             self.acknowledged_below = below;
         }
@@ -261,6 +292,7 @@ impl Session {
                 .map(|(&first, &last)| NumberRange { first, last })
                 .collect(),
             last_seen_ms: self.last_seen.0,
+            node: self.node,
             first_kept: self
                 .unacknowledged_per_row
                 .keys()
@@ -279,7 +311,7 @@ impl Session {
         txn.delete(shard.session(self.id));
     }
 
-    fn is_acknowledged(&self, number: u64) -> bool {
+    pub(crate) fn is_acknowledged(&self, number: u64) -> bool {
         let range = self.acknowledged.range(..=number).next_back();
         number < self.acknowledged_below || range.is_some_and(|(_, last)| number <= *last)
     }

@@ -6,11 +6,15 @@ use prost::Message;
 use squorum_proto::queue::{SessionBatch, SessionRow};
 use squorum_store::{Cursor, StoreError, Txn, View};
 use squorum_types::Timestamp;
+use squorum_types::limits::MESSAGE_RETENTION_SECONDS;
 
 use crate::Limits;
 use crate::keys::{ShardKeys, Table, trailing_seq};
 use crate::rows::corrupt;
 use crate::session::Session;
+
+/// Idle time after which a session expires even if it owes a confirmation. No message is kept longer.
+const OWING_TTL_MS: u64 = MESSAGE_RETENTION_SECONDS.end().unsigned_abs() * 1000;
 
 #[derive(Debug)]
 pub(crate) struct Sessions {
@@ -47,6 +51,11 @@ impl Sessions {
 
     pub(crate) fn get_mut(&mut self, id: u64) -> Option<&mut Session> {
         self.by_id.get_mut(&id)
+    }
+
+    /// Returns `true` if the gateway has not acknowledged a command, and can therefore still undo it.
+    pub(crate) fn is_open(&self, id: u64, number: u64) -> bool {
+        self.get(id).is_some_and(|it| !it.is_acknowledged(number))
     }
 
     /// Opens a session. Does nothing if the session already exists, or if the shard is at its
@@ -102,6 +111,16 @@ impl Sessions {
         self.active.insert(batch.session);
     }
 
+    /// Acknowledges all commands in the sessions of `node`, except for the session `current`.
+    pub(crate) fn end_earlier<T: Txn>(&mut self, txn: &mut T, node: u64, current: u64) {
+        for (id, session) in &mut self.by_id {
+            if session.node == node && node != 0 && *id != current {
+                session.acknowledge(txn, self.shard, u64::MAX, &[]);
+                self.active.insert(*id);
+            }
+        }
+    }
+
     /// Removes every session.
     pub(crate) fn clear<T: Txn>(&mut self, txn: &mut T) {
         for session in std::mem::take(&mut self.by_id).into_values() {
@@ -118,19 +137,33 @@ impl Sessions {
     }
 
     /// Saves the sessions used by the current entry and removes expired sessions.
-    pub(crate) fn save<T: Txn>(&mut self, txn: &mut T, now: Timestamp, limits: &Limits) {
+    ///
+    /// Removing a session confirms its receives, so one that owes a confirmation outlasts an outage.
+    pub(crate) fn save<T: Txn>(
+        &mut self,
+        txn: &mut T,
+        now: Timestamp,
+        limits: &Limits,
+    ) -> Result<(), StoreError> {
         let active = std::mem::take(&mut self.active);
         for id in &active {
             if let Some(session) = self.by_id.get_mut(id) {
                 session.save(txn, self.shard);
             }
         }
-        let ttl_ms = limits.session_ttl_ms;
-        let expired = self.by_id.extract_if(.., |id, session| {
-            !active.contains(id) && session.last_seen().plus_ms(ttl_ms) <= now
-        });
-        for (_, session) in expired {
+        let mut expired = Vec::new();
+        for (id, session) in &mut self.by_id {
+            let idle_ms = now.0.saturating_sub(session.last_seen().0);
+            if idle_ms >= limits.session_ttl_ms
+                && !active.contains(id)
+                && (idle_ms >= OWING_TTL_MS || !session.owes_confirmation(txn, self.shard)?)
+            {
+                expired.push(*id);
+            }
+        }
+        for session in expired.iter().filter_map(|id| self.by_id.remove(id)) {
             session.delete(txn, self.shard);
         }
+        Ok(())
     }
 }

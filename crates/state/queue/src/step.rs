@@ -5,6 +5,7 @@ use squorum_types::Timestamp;
 use squorum_types::controls::Controls;
 
 use crate::outbox::Outbox;
+use crate::sessions::Sessions;
 use crate::{Discards, Limits, StoredMessage};
 
 /// The time at which an entry is applied.
@@ -65,6 +66,7 @@ pub(crate) struct Step<'a, T> {
     /// The queue's dead-letter settings, if dead-lettering is enabled.
     pub(crate) dead_letters: Option<&'a DeadLetters>,
     pub(crate) limits: &'a Limits,
+    pub(crate) sessions: &'a Sessions,
     /// The shard's restore state, or `None` if it has never been restored from a backup.
     pub(crate) restore: Option<&'a RestoreRow>,
     /// The next delivery number to allocate on this shard.

@@ -124,7 +124,7 @@ fn commands(encoder: &mut MetricsEncoder<'_>, commands: &CommandCounts) -> fmt::
     )?;
     encoder.counter(
         "squorum_releases",
-        "Number of receive requests that were rolled back because the client disconnected",
+        "Number of receive requests that were rolled back because they reached no client",
         commands.releases,
     )?;
     encoder.counter(

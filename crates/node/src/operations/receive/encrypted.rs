@@ -18,7 +18,7 @@ use squorum_proto::queue::{Defer, DeliveryReference};
 use squorum_types::service::{
     ChangeVisibilityEntry, KeyDenial, QueueInfo, ReceivedMessage, ServiceError,
 };
-use squorum_types::{Feature, PartitionId};
+use squorum_types::{Feature, PartitionId, lease_handle};
 use tokio::time::Instant;
 
 use super::ReceiveParams;
@@ -98,10 +98,15 @@ impl Gateway {
     /// Makes messages visible again after they were hidden for decryption. The client requested a
     /// visibility timeout of 0, which we temporarily replaced with [`HOLD_SECONDS`].
     pub(super) async fn end_hold(&self, queue: &Arc<QueueInfo>, held: &[ReceivedMessage]) {
+        // The shard takes a change with the receipt handle as proof that a client has the message.
+        let uses_lease = self.groups.shards.all_have(Feature::ConfirmedReceives);
         let entries = held.iter();
         let entries = entries.map(|message| ChangeVisibilityEntry {
             error: None,
-            handle: message.receipt_handle.clone(),
+            handle: match uses_lease {
+                true => lease_handle::from_receipt_handle(&message.receipt_handle),
+                false => message.receipt_handle.clone(),
+            },
             visibility_timeout_seconds: 0,
         });
         let entries: Vec<_> = entries.collect();

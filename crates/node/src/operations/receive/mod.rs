@@ -53,7 +53,7 @@ struct ReceiveParams {
 }
 
 impl ReceiveParams {
-    /// Returns the command for this receive, without a partition.
+    /// Returns the command for this receive, without a partition or a node.
     fn command(&self, queue: &QueueInfo) -> Receive {
         Receive {
             partition: None,
@@ -62,6 +62,7 @@ impl ReceiveParams {
             visibility_timeout_ms: u64::from(self.visibility_seconds(queue)) * 1000,
             attempt_hash: self.attempt_hash.clone(),
             replay_only: false,
+            node: 0,
         }
     }
 

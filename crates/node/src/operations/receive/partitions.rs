@@ -312,9 +312,8 @@ impl Tally {
     ///
     /// If the result is a delivery or an error, it is returned so that the caller can stop early.
     /// However, an error that only means that the partition is unavailable is not returned, because
-    /// the caller should go on to the next partition. That partition's shard may still commit the
-    /// receive later. The counts of its messages then rise, although the consumer got its answer
-    /// from another partition and saw no error.
+    /// the caller should go on to the next partition. If the shard still commits the receive, the
+    /// session undoes it.
     fn record(
         &mut self,
         result: Result<Option<Delivery>, ServiceError>,

@@ -11,10 +11,14 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use squorum_proto::queue::NumberRange;
+use tokio::sync::watch;
 
 /// Maximum number of ranges in one acknowledgement. Any remaining ranges are sent in later
 /// acknowledgements.
 const RANGES_MAX: usize = 512;
+
+/// Exists for as long as the shard may have to be told about a receive.
+pub(crate) type Unsettled = watch::Receiver<()>;
 
 #[derive(Debug)]
 pub(crate) struct SequenceNumbers {
@@ -39,6 +43,13 @@ pub(crate) struct SequenceNumbers {
 pub(crate) struct Acknowledgement {
     pub(crate) below: u64,
     pub(crate) ranges: Vec<NumberRange>,
+}
+
+impl Acknowledgement {
+    /// Returns `true` if some closed numbers may not have fit.
+    pub(crate) fn is_partial(&self) -> bool {
+        self.ranges.len() >= RANGES_MAX
+    }
 }
 
 impl SequenceNumbers {
@@ -70,11 +81,6 @@ impl SequenceNumbers {
         if let Some(&before) = self.open.range(..number).next_back() {
             self.due.insert(before);
         }
-    }
-
-    /// Returns `true` if no command has been proposed yet.
-    pub(crate) fn is_new(&self) -> bool {
-        self.next == 1
     }
 
     /// Builds the acknowledgement to send with the next batch. It covers all numbers below the
@@ -121,6 +127,8 @@ impl SequenceNumbers {
 pub(crate) struct OpenNumber {
     pub(crate) number: u64,
     pub(crate) numbers: Arc<Mutex<SequenceNumbers>>,
+    /// Present if the command is a receive.
+    pub(crate) unsettled: Option<Unsettled>,
 }
 
 impl Drop for OpenNumber {

@@ -15,6 +15,7 @@ use super::notifier::QueueNotifier;
 use super::request_queues::PerClass;
 use crate::error::unavailable;
 use crate::requests::request::{Reply, Request, RequestOptions};
+use crate::requests::settlement::Settlements;
 use crate::restore_fence::RestoreFence;
 
 /// Delay before an operation fails during a restore. It keeps workers from retrying in a busy loop.
@@ -51,6 +52,7 @@ pub struct SessionHandle {
     pub(super) notifier: Arc<QueueNotifier>,
     pub(super) held: Arc<Mutex<HeldRequests<Request>>>,
     pub(super) pacing: Arc<Mutex<Pacing>>,
+    pub(super) settlements: Arc<Settlements>,
     pub(super) fence: RestoreFence,
 }
 
@@ -59,10 +61,15 @@ impl SessionHandle {
         *self.pacing.lock()
     }
 
+    /// Waits until the shard has learned which receives reached their clients.
+    pub(crate) async fn settled(&self) {
+        self.settlements.settled().await;
+    }
+
     /// Proposes an operation and returns its outcome once it has been applied.
     ///
-    /// Dropping the future does not cancel the operation. If the operation is a receive, it is
-    /// undone afterwards.
+    /// Dropping the future does not cancel the operation. However, a receive is undone if the future
+    /// is dropped or fails.
     pub async fn propose(&self, operation: Operation) -> Reply {
         self.propose_with(operation, RequestOptions::default(), Sharing::None)
             .await
@@ -175,6 +182,7 @@ mod tests {
             notifier: Arc::default(),
             held: Arc::new(Mutex::new(held)),
             pacing: Arc::default(),
+            settlements: Arc::default(),
             fence: RestoreFence::default(),
         };
         for _ in 0..3 {

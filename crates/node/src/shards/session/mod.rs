@@ -4,7 +4,7 @@
 //! Requests are collected until the [`Pacer`] lets the next batch leave. If the outcome of a batch is
 //! unknown, the session resubmits it to the current leader with the same sequence numbers until it
 //! times out. The shard detects duplicates, so an operation is never executed twice, even across
-//! leader changes.
+//! leader changes. A receive that times out is undone, however long that takes.
 
 mod handle;
 mod held;
@@ -36,7 +36,8 @@ use crate::proposals::batch::{Batch, CommandResponse};
 use crate::proposals::entry::{ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
 use crate::proposals::pacer::{Pace, Pacer};
 use crate::requests::numbers::{Acknowledgement, SequenceNumbers};
-use crate::requests::request::{PendingRelease, Request};
+use crate::requests::request::Request;
+use crate::requests::settlement::{Confirmation, Settlements};
 use crate::restore_fence::RestoreFence;
 use crate::shards::route::{BatchResult, Route, Submission};
 
@@ -53,6 +54,8 @@ struct SubmittedBatch {
     route: Route,
     numbered: NumberedBatch,
     acknowledgement: Acknowledgement,
+    /// The confirmation that `acknowledgement` carries.
+    confirmation: Option<Confirmation>,
     submission: Submission,
 }
 
@@ -60,6 +63,15 @@ impl Submit for SubmittedBatch {
     async fn attempt(&mut self) -> Option<BatchResult> {
         self.route.attempt(&mut self.submission).await
     }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum SessionState {
+    /// The shard may not know the session, so the next batch must open it.
+    New,
+    /// The batch that opens the session is in flight.
+    Opening,
+    Open,
 }
 
 /// The task that runs this node's session with one shard. It runs until shutdown or until all of
@@ -78,11 +90,9 @@ pub(crate) struct GatewaySession {
     bytes_in_flight: usize,
     /// The batches that wait for a new session.
     expired: VecDeque<ExpiredBatch>,
-    releases: mpsc::UnboundedReceiver<PendingRelease>,
-    release_sender: mpsc::UnboundedSender<PendingRelease>,
+    settlements: Arc<Settlements>,
     numbers: Arc<Mutex<SequenceNumbers>>,
-    /// Whether the shard has opened the session.
-    is_open: bool,
+    state: SessionState,
     /// Whether ordinary batches of an earlier session may be in flight. They will be resubmitted, so a
     /// new batch would overtake them.
     has_stale_batches: bool,
@@ -97,13 +107,13 @@ impl GatewaySession {
         fence: RestoreFence,
     ) -> (GatewaySession, SessionHandle) {
         let (senders, requests) = request_queues();
-        let (release_sender, releases) = mpsc::unbounded_channel();
         let numbers = Arc::new(Mutex::new(SequenceNumbers::new(session_id(&*entropy))));
         let handle = SessionHandle {
             requests: senders,
             notifier: Arc::default(),
             held: Arc::new(Mutex::new(HeldRequests::new(Instant::now()))),
             pacing: Arc::default(),
+            settlements: Arc::default(),
             fence: fence.clone(),
         };
         let session = GatewaySession {
@@ -118,10 +128,9 @@ impl GatewaySession {
             commands_in_flight: 0,
             bytes_in_flight: 0,
             expired: VecDeque::new(),
-            releases,
-            release_sender,
+            settlements: Arc::clone(&handle.settlements),
             numbers,
-            is_open: false,
+            state: SessionState::New,
             has_stale_batches: false,
         };
         (session, handle)
@@ -153,16 +162,14 @@ impl GatewaySession {
                     self.finish(it)
                 }),
                 completed = pipelines.bulk.next() => completed.and_then(|it| self.finish(it)),
-                Some(release) = self.releases.recv(), if ordinary => {
-                    let mut commands = self.opening_commands();
-                    commands.extend(self.number_release(release));
-                    Some(self.build_batch(RequestClass::Ordinary, commands))
+                () = self.settlements.due(), if ordinary => {
+                    self.build_batch(RequestClass::Ordinary, None)
                 }
                 Some(request) = self.requests.ordinary.recv(), if ordinary => {
-                    Some(self.build_batch_from(RequestClass::Ordinary, request))
+                    self.build_batch(RequestClass::Ordinary, Some(request))
                 }
                 Some(request) = self.requests.bulk.recv(), if bulk => {
-                    Some(self.build_batch_from(RequestClass::Bulk, request))
+                    self.build_batch(RequestClass::Bulk, Some(request))
                 }
                 () = self.notifier.notified(), if pace != Pace::Now => None,
                 () = pace.elapsed() => None,
@@ -177,7 +184,7 @@ impl GatewaySession {
     /// Returns `false` while the batch that opens the session is in flight. A second batch could
     /// overtake it, and would then be rejected.
     fn may_submit(&self) -> bool {
-        self.is_open || self.numbers.lock().is_new()
+        self.state != SessionState::Opening
     }
 
     fn has_capacity(&self) -> bool {
@@ -234,6 +241,10 @@ impl GatewaySession {
     }
 
     fn submit(&mut self, numbered: NumberedBatch, pipelines: &mut Pipelines) {
+        let is_current = Arc::ptr_eq(&numbered.numbers, &self.numbers);
+        let confirmation = is_current
+            .then(|| self.settlements.take_confirmation())
+            .flatten();
         let (session, acknowledgement) = {
             let mut numbers = numbered.numbers.lock();
             (numbers.session, numbers.acknowledgement())
@@ -269,6 +280,7 @@ impl GatewaySession {
             submission: Submission::new(batch, numbered.deadline),
             numbered,
             acknowledgement,
+            confirmation,
         });
     }
 }

@@ -6,17 +6,22 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use prost::Message;
 use squorum_proto::queue::command::Operation;
-use squorum_proto::queue::{Command, OpenSession};
+use squorum_proto::queue::{Command, OpenSession, Tick};
 use squorum_types::Entropy;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
-use super::GatewaySession;
 use super::request_queues::RequestClass;
+use super::{GatewaySession, SessionState};
 use crate::error::unavailable;
 use crate::proposals::entry::{ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
 use crate::requests::numbers::{OpenNumber, SequenceNumbers};
-use crate::requests::request::{PendingRelease, Reply, Request, RequestOptions};
+use crate::requests::request::{Reply, Request, RequestOptions};
+use crate::requests::settlement::PendingRelease;
+
+/// Maximum number of releases in a batch. The rest is left to requests, which would otherwise wait
+/// without a deadline while the releases are retried.
+const BATCH_RELEASES_MAX: usize = ENTRY_COMMANDS_MAX / 2;
 
 /// A command that has been assigned a sequence number.
 pub(super) struct NumberedCommand {
@@ -30,7 +35,7 @@ pub(super) struct NumberedCommand {
     pub(super) terms: RequestOptions,
     /// If this command undoes a receive, this field keeps the receive's sequence number open until
     /// the command completes.
-    pub(super) _released: Option<PendingRelease>,
+    pub(super) released: Option<PendingRelease>,
 }
 
 impl NumberedCommand {
@@ -68,54 +73,61 @@ pub(super) struct ExpiredBatch {
 }
 
 impl GatewaySession {
-    /// Returns the commands that must come at the start of the next batch. The first batch starts
-    /// with a command that opens the session, and later batches need nothing.
+    /// Returns the commands that must come at the start of the next batch. Until the shard has opened
+    /// the session, each batch starts with a command that opens it.
     ///
     /// Call this before numbering any other command, because the shard rejects commands from a
     /// session that has not been opened.
-    pub(super) fn opening_commands(&self) -> Vec<NumberedCommand> {
-        let opens = self.numbers.lock().is_new();
-        opens.then(|| self.open_session()).into_iter().collect()
+    fn opening_commands(&mut self) -> Vec<NumberedCommand> {
+        if self.state != SessionState::New {
+            return Vec::new();
+        }
+        self.state = SessionState::Opening;
+        vec![self.open_session()]
     }
 
-    /// Builds a batch from `request` and as many queued requests of the same class as will fit.
-    pub(super) fn build_batch_from(
-        &mut self,
-        class: RequestClass,
-        request: Request,
-    ) -> NumberedBatch {
-        let mut commands = self.opening_commands();
-        self.add_request(request, &mut commands);
-        self.build_batch(class, commands)
-    }
-
-    /// Builds a batch from `commands` and as many queued requests of the given class as will fit.
+    /// Builds a batch from the waiting releases, `first`, and as many queued requests of the given
+    /// class as will fit. Returns `None` if there is nothing to submit.
+    ///
+    /// Without `first`, the batch is always written to the log, so that it can carry a confirmation.
     pub(super) fn build_batch(
         &mut self,
         class: RequestClass,
-        mut commands: Vec<NumberedCommand>,
-    ) -> NumberedBatch {
+        mut first: Option<Request>,
+    ) -> Option<NumberedBatch> {
+        let mut commands = self.opening_commands();
+        if class == RequestClass::Ordinary {
+            let releases = self.settlements.take_releases(BATCH_RELEASES_MAX);
+            commands.extend(
+                releases
+                    .into_iter()
+                    .filter_map(|it| self.number_release(it)),
+            );
+        }
+        if first.is_none() && commands.is_empty() {
+            commands.push(self.own_command(Operation::Tick(Tick::default())));
+        }
         let mut bytes = encoded_bytes(&commands);
         while commands.len() < ENTRY_COMMANDS_MAX && bytes < ENTRY_BYTES_MAX {
-            let count = commands.len();
-            if class == RequestClass::Ordinary
-                && let Ok(release) = self.releases.try_recv()
-            {
-                commands.extend(self.number_release(release));
-            } else if let Ok(request) = self.requests.get_mut(class).try_recv() {
-                self.add_request(request, &mut commands);
-            } else {
+            let queue = self.requests.get_mut(class);
+            let Some(request) = first.take().or_else(|| queue.try_recv().ok()) else {
                 break;
-            }
+            };
+            let count = commands.len();
+            self.add_request(request, &mut commands);
             bytes += encoded_bytes(&commands[count..]);
         }
-        NumberedBatch {
+        (!commands.is_empty()).then(|| NumberedBatch {
             class,
             commands,
             numbers: Arc::clone(&self.numbers),
             deadline: self.route.deadline(),
             may_be_renumbered: true,
-        }
+        })
+    }
+
+    fn own_command(&self, operation: Operation) -> NumberedCommand {
+        self.numbered(operation, self.fence.last_finished().number)
     }
 
     fn open_session(&self) -> NumberedCommand {
@@ -123,11 +135,12 @@ impl GatewaySession {
     }
 
     fn numbered(&self, operation: Operation, restore_number: u32) -> NumberedCommand {
+        let is_receive = matches!(operation, Operation::Receive(_));
         let number = OpenNumber {
             number: self.numbers.lock().open(),
             numbers: Arc::clone(&self.numbers),
+            unsettled: is_receive.then(|| self.settlements.track()),
         };
-        let is_receive = matches!(operation, Operation::Receive(_));
         let command = Command {
             number: number.number,
             restore_number,
@@ -140,45 +153,51 @@ impl GatewaySession {
             is_companion: false,
             reply: None,
             terms: RequestOptions::default(),
-            _released: None,
+            released: None,
         }
     }
 
     fn add_request(&self, mut request: Request, commands: &mut Vec<NumberedCommand>) {
-        let mut companions = std::mem::take(&mut request.companions);
-        // A poll may have ended since it was claimed, and its receive would have to be undone.
-        companions
-            .retain(|it| !(matches!(it.operation, Operation::Receive(_)) && it.reply.is_closed()));
-        commands.push(self.number(request));
-        commands.extend(companions.into_iter().map(|companion| NumberedCommand {
+        let companions = std::mem::take(&mut request.companions);
+        commands.extend(self.number(request));
+        let companions = companions.into_iter().filter_map(|it| self.number(it));
+        commands.extend(companions.map(|companion| NumberedCommand {
             is_companion: true,
-            ..self.number(companion)
+            ..companion
         }));
     }
 
-    fn number(&self, request: Request) -> NumberedCommand {
-        NumberedCommand {
+    /// Returns `None` for a receive that is not worth submitting.
+    fn number(&self, mut request: Request) -> Option<NumberedCommand> {
+        if let Operation::Receive(receive) = &mut request.operation {
+            if request.reply.is_closed() || self.settlements.is_full() {
+                let error = unavailable("the shard has yet to undo earlier receives");
+                let _ = request.reply.send(Err(error.into()));
+                return None;
+            }
+            receive.node = self.route.link.node().0;
+        }
+        Some(NumberedCommand {
             reply: Some(request.reply),
             terms: request.terms,
             ..self.numbered(request.operation, request.restore_number)
-        }
+        })
     }
 
     /// Assigns a sequence number to a command that undoes a receive. Returns `None` if the
     /// receive's session has expired, in which case it can no longer be undone.
-    pub(super) fn number_release(&self, release: PendingRelease) -> Option<NumberedCommand> {
+    fn number_release(&self, release: PendingRelease) -> Option<NumberedCommand> {
         if !release.is_of(&self.numbers) {
             return None;
         }
-        self.route.metrics().releases.increment();
-        let numbered = self.numbered(release.operation(), self.fence.last_finished().number);
+        let numbered = self.own_command(release.operation());
         Some(NumberedCommand {
-            _released: Some(release),
+            released: Some(release),
             ..numbered
         })
     }
 
-    pub(super) fn renumber(&self, expired: ExpiredBatch) -> NumberedBatch {
+    pub(super) fn renumber(&mut self, expired: ExpiredBatch) -> NumberedBatch {
         let ExpiredBatch {
             class,
             commands,

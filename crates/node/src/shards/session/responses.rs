@@ -2,17 +2,20 @@
 //! necessary.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use squorum_proto::queue::RejectionReason;
+use squorum_proto::queue::outcome::Kind;
 
 use super::numbering::{ExpiredBatch, NumberedBatch, NumberedCommand, session_id};
 use super::pipeline::Completed;
-use super::{GatewaySession, SubmittedBatch};
+use super::{GatewaySession, SessionState, SubmittedBatch};
 use crate::proposals::batch::CommandResponse;
-use crate::requests::numbers::{OpenNumber, SequenceNumbers};
+use crate::requests::numbers::SequenceNumbers;
 use crate::requests::outcome::OperationError;
-use crate::requests::request::OpenReceive;
+use crate::requests::settlement::{OpenReceive, PendingRelease};
+use crate::shards::RouteError;
 
 const UNKNOWN_OUTCOME: &str = "the outcome of the request is unknown";
 
@@ -22,36 +25,63 @@ impl GatewaySession {
         let SubmittedBatch {
             mut numbered,
             acknowledgement,
+            confirmation,
             submission,
             ..
         } = completed.batch;
         self.commands_in_flight -= numbered.commands.len();
         self.bytes_in_flight -= numbered.bytes();
+        // The shard only sees our acknowledgement if the batch was written to the log. The leader
+        // does not write a batch that consists entirely of receives on empty partitions.
+        let is_applied = completed
+            .result
+            .iter()
+            .flatten()
+            .any(CommandResponse::is_applied);
+        if is_applied {
+            numbered.numbers.lock().acknowledged(&acknowledgement);
+        }
+        if let Some(confirmation) =
+            confirmation.filter(|_| !is_applied || acknowledgement.is_partial())
+        {
+            self.settlements.confirm(confirmation);
+        }
         let responses = match completed.result {
             Ok(responses) => responses,
-            Err(route_error) => {
-                // If this batch was supposed to open the session, we cannot tell whether it did, so
-                // start over with a new session.
-                if !self.is_open && Arc::ptr_eq(&numbered.numbers, &self.numbers) {
-                    self.renew_session();
-                }
-                for command in &mut numbered.commands {
-                    command.fail(route_error.reason());
-                }
+            Err(error) => {
+                self.abandon(numbered, error, submission.may_be_applied);
                 return None;
             }
         };
-        // The shard only sees our acknowledgement if the batch was written to the log. The leader
-        // does not write a batch that consists entirely of receives on empty partitions.
-        if responses.iter().any(CommandResponse::is_applied) {
-            numbered.numbers.lock().acknowledged(&acknowledgement);
-        }
         if completed.is_doubtful {
             // A receive has delivered its messages, whatever is applied after it.
             let changes = numbered.commands.iter_mut().filter(|it| !it.is_receive);
             changes.for_each(|it| it.fail(UNKNOWN_OUTCOME));
         }
         self.reply_to_callers(numbered, responses, !submission.may_be_applied)
+    }
+
+    /// Fails the callers of a batch that has timed out. No client will get the messages of its
+    /// receives, so these are undone, and its releases are tried again.
+    fn abandon(&mut self, numbered: NumberedBatch, error: RouteError, may_be_applied: bool) {
+        // The session is kept even if it is not known to be open, because a receive can only be undone
+        // in its own session.
+        if self.state == SessionState::Opening && Arc::ptr_eq(&numbered.numbers, &self.numbers) {
+            self.state = SessionState::New;
+        }
+        self.settlements.pause();
+        let may_have_delivered = may_be_applied || !numbered.may_be_renumbered;
+        for mut command in numbered.commands {
+            command.fail(error.reason());
+            let number = command.number;
+            match command.released {
+                Some(release) => self.settlements.release(release),
+                None if command.is_receive && may_have_delivered => {
+                    self.settlements.release(PendingRelease { number });
+                }
+                None => {}
+            }
+        }
     }
 
     /// Sends each outcome to its caller and returns the receives to resubmit.
@@ -115,7 +145,7 @@ impl GatewaySession {
             self.route.metrics().sessions_reopened.increment();
             self.renew_session();
         } else if responses.iter().any(CommandResponse::is_applied) {
-            self.is_open = true;
+            self.state = SessionState::Open;
         }
     }
 
@@ -124,7 +154,7 @@ impl GatewaySession {
     fn renew_session(&mut self) {
         let session = session_id(&*self.entropy);
         self.numbers = Arc::new(Mutex::new(SequenceNumbers::new(session)));
-        (self.is_open, self.has_stale_batches) = (false, true);
+        (self.state, self.has_stale_batches) = (SessionState::New, true);
     }
 
     /// Prepares to resubmit a receive whose messages did not fit in the response. If the caller has
@@ -140,19 +170,15 @@ impl GatewaySession {
             command.terms.fresh = None;
             return Some(command);
         }
-        drop(self.open_receive(command.number));
+        let number = command.number;
+        self.settlements.release(PendingRelease { number });
         None
     }
 
-    /// Returns a guard that undoes the receive when dropped.
-    fn open_receive(&self, number: OpenNumber) -> OpenReceive {
-        OpenReceive {
-            number: Some(number),
-            releases: self.release_sender.clone(),
-        }
-    }
-
     fn reply_to_caller(&self, command: NumberedCommand, response: CommandResponse) {
+        if command.released.is_some() {
+            self.route.metrics().releases.increment();
+        }
         let Some(reply) = command.reply else { return };
         let response = match response {
             CommandResponse::NoMessages { log_index } => {
@@ -162,9 +188,11 @@ impl GatewaySession {
             // omitted.
             CommandResponse::Omitted => return,
             CommandResponse::Applied(mut applied) => {
-                applied.receive = command
-                    .is_receive
-                    .then(|| self.open_receive(command.number));
+                applied.receive = command.is_receive.then(|| OpenReceive {
+                    number: Some(command.number),
+                    confirm_within: confirm_within(&applied.kind),
+                    settlements: Arc::clone(&self.settlements),
+                });
                 match applied.rejection() {
                     Some(rejection) => Err(OperationError::Rejected(rejection)),
                     None => Ok(applied),
@@ -174,6 +202,13 @@ impl GatewaySession {
         // If the caller has stopped waiting, the response is dropped here. For a receive, that
         // returns the messages to the queue.
         let _ = reply.send(response);
+    }
+}
+
+fn confirm_within(outcome: &Kind) -> Option<Duration> {
+    match outcome {
+        Kind::Received(received) => received.confirm_within_ms.map(Duration::from_millis),
+        _ => None,
     }
 }
 

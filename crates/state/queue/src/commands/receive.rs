@@ -3,15 +3,34 @@ use squorum_proto::queue::{DeliveredMessage, Outcome, Receive, Received, Rejecti
 use squorum_store::{StoreError, Txn};
 use squorum_types::limits::RECEIVE_MESSAGES;
 
-use super::rejected;
-use crate::partition::{AttemptHash, Partition, Replay};
+use super::{rejected, with_partition};
+use crate::partition::{AttemptHash, CommandId, Partition, Replay};
+use crate::shard::{CommandResult, Shard};
 use crate::step::Step;
 
 /// Selects visible messages and delivers them to a consumer.
 pub(super) fn run<T: Txn>(
+    shard: &mut Shard,
+    txn: &mut T,
+    id: CommandId,
+    receive: &Receive,
+    wants_bodies: bool,
+) -> Result<CommandResult, StoreError> {
+    let (name, version) = (&receive.partition, receive.version);
+    let result = with_partition(shard, txn, name, version, wants_bodies, |it, step| {
+        run_in(it, step, receive, id)
+    })?;
+    if matches!(&result.outcome.kind, Some(Kind::Received(it)) if it.confirm_within_ms.is_some()) {
+        shard.session(id.session)?.node = receive.node;
+    }
+    Ok(result)
+}
+
+fn run_in<T: Txn>(
     partition: &mut Partition,
     step: &mut Step<'_, T>,
     receive: &Receive,
+    id: CommandId,
 ) -> Result<Outcome, StoreError> {
     if !RECEIVE_MESSAGES.contains(&i64::from(receive.messages_max)) {
         return Ok(rejected(RejectionReason::Malformed));
@@ -21,7 +40,7 @@ pub(super) fn run<T: Txn>(
     if step.settings.controls.is_some() {
         let controls = step.controls();
         if step.time().is_paused(&controls) {
-            return Ok(received(Vec::new(), receive));
+            return Ok(received(step, Vec::new(), receive));
         }
         partition.settle_credit(step.settings, step.time());
         allowed = partition.allowed_deliveries(&controls, step.time());
@@ -30,8 +49,8 @@ pub(super) fn run<T: Txn>(
     }
     let attempt = receive.attempt_hash.first_chunk::<16>().copied();
     if let Some(attempt) = attempt.filter(|_| step.settings.fifo) {
-        match partition.replay_attempt(step, attempt, timeout_ms)? {
-            Replay::Repeated(deliveries) => return Ok(received(deliveries, receive)),
+        match partition.replay_attempt(step, attempt, timeout_ms, id)? {
+            Replay::Repeated(deliveries) => return Ok(received(step, deliveries, receive)),
             Replay::NotRetryable => return Ok(rejected(RejectionReason::AttemptNotRetryable)),
             Replay::Nothing => {}
         }
@@ -41,7 +60,7 @@ pub(super) fn run<T: Txn>(
         return Ok(rejected(RejectionReason::OverLimit));
     }
     if full || receive.replay_only || allowed == 0 {
-        return Ok(received(Vec::new(), receive));
+        return Ok(received(step, Vec::new(), receive));
     }
     let capacity =
         usize::try_from(allowed.min(step.limits.in_flight_max - partition.row.in_flight));
@@ -49,9 +68,9 @@ pub(super) fn run<T: Txn>(
         .unwrap_or(usize::MAX)
         .min(receive.messages_max as usize);
     let deliveries = if step.settings.fifo {
-        receive_fifo(partition, step, count, timeout_ms, attempt)?
+        receive_fifo(partition, step, count, timeout_ms, attempt, id)?
     } else {
-        receive_standard(partition, step, count, timeout_ms)?
+        receive_standard(partition, step, count, timeout_ms, id)?
     };
     if allowed < u64::MAX {
         partition.change_credit(|it| it.delivered += deliveries.len() as u64);
@@ -60,7 +79,7 @@ pub(super) fn run<T: Txn>(
     // The receive may have removed the partition's first message, if that message had expired or
     // had to be dead-lettered. Advance the head to the first message that still exists.
     partition.advance_head(step)?;
-    Ok(received(deliveries, receive))
+    Ok(received(step, deliveries, receive))
 }
 
 fn receive_standard<T: Txn>(
@@ -68,11 +87,12 @@ fn receive_standard<T: Txn>(
     step: &mut Step<'_, T>,
     count: usize,
     timeout_ms: u64,
+    id: CommandId,
 ) -> Result<Vec<DeliveredMessage>, StoreError> {
     let chosen = partition.choose_standard(step, count)?;
     let chosen = chosen.into_iter();
     chosen
-        .map(|candidate| partition.deliver(step, candidate, timeout_ms))
+        .map(|candidate| partition.deliver(step, candidate, timeout_ms, id))
         .collect()
 }
 
@@ -82,11 +102,12 @@ fn receive_fifo<T: Txn>(
     count: usize,
     timeout_ms: u64,
     attempt: Option<AttemptHash>,
+    id: CommandId,
 ) -> Result<Vec<DeliveredMessage>, StoreError> {
     let (chosen, served) = partition.choose_fifo(step, count)?;
     let mut deliveries = Vec::with_capacity(chosen.len());
     for candidate in chosen {
-        deliveries.push(partition.deliver(step, candidate, timeout_ms)?);
+        deliveries.push(partition.deliver(step, candidate, timeout_ms, id)?);
     }
     partition.groups_served(step, served, timeout_ms)?;
     if let Some(attempt) = attempt {
@@ -95,14 +116,18 @@ fn receive_fifo<T: Txn>(
     Ok(deliveries)
 }
 
-fn received(messages: Vec<DeliveredMessage>, receive: &Receive) -> Outcome {
+fn received<T>(step: &Step<'_, T>, messages: Vec<DeliveredMessage>, receive: &Receive) -> Outcome {
     let attempt_hash = receive.attempt_hash.clone();
     let partition = receive.partition;
+    let confirm_within_ms = step
+        .confirm_within_ms(receive.visibility_timeout_ms)
+        .filter(|_| !messages.is_empty());
     Outcome {
         kind: Some(Kind::Received(Received {
             messages,
             attempt_hash,
             partition,
+            confirm_within_ms,
         })),
     }
 }

@@ -1,17 +1,16 @@
 use squorum_proto::queue::outcome::Kind;
-use squorum_proto::queue::{Outcome, Received, RejectionReason, Release};
+use squorum_proto::queue::{DeliveryReference, Outcome, Received, RejectionReason, Release};
 use squorum_store::{StoreError, Txn};
 use squorum_types::PartitionId;
 
 use super::{done, rejected, released};
-use crate::partition::Partition;
+use crate::partition::{CommandId, Partition};
 use crate::session::CommandStatus;
 use crate::shard::Shard;
 use crate::step::Step;
 
-/// Undoes a receive whose client has disconnected or whose function is unavailable. If the receive
-/// has not been applied yet, we mark it as released, so that it has no effect when it is applied
-/// later.
+/// Undoes a receive that reached no client or function. If the receive has not been applied yet, we
+/// mark it as released, so that it has no effect when it is applied later.
 pub(super) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -30,7 +29,7 @@ pub(super) fn run<T: Txn>(
         CommandStatus::Outcome(Outcome {
             kind: Some(Kind::Received(received)),
         }) => {
-            undo(shard, txn, &received)?;
+            undo(shard, txn, CommandId { session, number }, &received)?;
             let keys = shard.keys;
             shard
                 .session(session)?
@@ -41,7 +40,12 @@ pub(super) fn run<T: Txn>(
     Ok(done())
 }
 
-fn undo<T: Txn>(shard: &mut Shard, txn: &mut T, received: &Received) -> Result<(), StoreError> {
+fn undo<T: Txn>(
+    shard: &mut Shard,
+    txn: &mut T,
+    receive: CommandId,
+    received: &Received,
+) -> Result<(), StoreError> {
     let Some(Ok(id)) = received.partition.as_ref().map(PartitionId::try_from) else {
         return Ok(());
     };
@@ -49,7 +53,7 @@ fn undo<T: Txn>(shard: &mut Shard, txn: &mut T, received: &Received) -> Result<(
         return Ok(());
     };
     shard.in_partition(txn, id, &queue, false, |partition, step| {
-        undo_in(partition, step, received)?;
+        undo_in(partition, step, receive, received)?;
         Ok(done())
     })?;
     Ok(())
@@ -58,26 +62,37 @@ fn undo<T: Txn>(shard: &mut Shard, txn: &mut T, received: &Received) -> Result<(
 fn undo_in<T: Txn>(
     partition: &mut Partition,
     step: &mut Step<'_, T>,
+    receive: CommandId,
     received: &Received,
 ) -> Result<(), StoreError> {
     partition.advance(step)?;
     // The client may have retried the receive with the same attempt ID, in which case the retry
     // returned the same messages. The client now holds those messages, so they must stay in flight.
-    if let Some(attempt) = received.attempt_hash.first_chunk::<16>()
-        && !partition.release_attempt(step, *attempt, &received.messages)?
-    {
-        return Ok(());
-    }
+    let attempt = received.attempt_hash.first_chunk::<16>().copied();
+    let is_last_holder = match attempt {
+        Some(attempt) => partition.release_attempt(step, attempt, &received.messages)?,
+        None => true,
+    };
+    let mut undone = Vec::new();
     for delivered in &received.messages {
-        let delivery = partition.delivery_row(step.txn, delivered.seq)?;
-        let current = delivery.filter(|row| {
-            let is_held = row.deadline_ms > step.now.0 && !row.is_waiting;
-            let can_undo = is_held || row.is_visibility_changed;
-            row.delivery_number == delivered.delivery_number && can_undo
-        });
-        if let Some(delivery) = current {
-            partition.undo_delivery(step, delivered.seq, delivery)?;
+        let (seq, delivery_number) = (delivered.seq, delivered.delivery_number);
+        let Some(row) = partition.delivery_row(step.txn, seq)? else {
+            continue;
+        };
+        let is_held = row.deadline_ms > step.now.0 && !row.is_waiting;
+        let is_current = row.delivery_number == delivery_number;
+        // The first case needs no list of open receives, which rows lack below feature level 18.
+        if is_last_holder && is_current && (is_held || row.is_visibility_changed) {
+            partition.undo_delivery(step, seq, row)?;
+        } else if partition.undo_receive(step, seq, row, receive)? {
+            undone.push(DeliveryReference {
+                seq,
+                delivery_number,
+            });
         }
     }
-    Ok(())
+    match attempt.filter(|_| !undone.is_empty()) {
+        Some(attempt) => partition.remove_from_attempt(step, attempt, &undone),
+        None => Ok(()),
+    }
 }

@@ -9,7 +9,7 @@ use squorum_store::{StoreError, Txn};
 use squorum_types::Feature;
 use squorum_types::limits::RECEIVE_ATTEMPT_WINDOW_MS;
 
-use super::{Partition, is_in_flight};
+use super::{CommandId, Partition, is_in_flight};
 use crate::keys::{ORDINARY_LANE, Table};
 use crate::rows;
 use crate::step::Step;
@@ -34,6 +34,7 @@ impl Partition {
         step: &mut Step<'_, T>,
         hash: AttemptHash,
         visibility_timeout_ms: u64,
+        receive: CommandId,
     ) -> Result<Replay, StoreError> {
         let key = self.keys.hashed(Table::Attempt, hash);
         let Some(mut attempt) = rows::get::<AttemptRow, _>(step.txn, &key)? else {
@@ -64,7 +65,8 @@ impl Partition {
             return Ok(Replay::Nothing);
         }
         attempt.deadline_ms = step.now.plus_ms(visibility_timeout_ms).0;
-        for (seq, row) in rows_of_deliveries {
+        for (seq, mut row) in rows_of_deliveries {
+            step.repeat_receive(&mut row, receive);
             self.hide_until(step, seq, row, attempt.deadline_ms)?;
             if step.wants_bodies {
                 let message = self.read_message(step, ORDINARY_LANE, seq)?;

@@ -18,6 +18,8 @@ pub(super) enum Disposition {
     Deliver,
     /// The message expired or was dead-lettered, and is no longer in the partition.
     Removed,
+    /// The message is hidden while it waits for the [confirmation](super::confirmation) of a receive.
+    Postponed,
     /// The message should be dead-lettered, but the current entry has already moved as many bytes
     /// as it is allowed to. The command stops here, without delivering this message or any later
     /// ones.
@@ -75,6 +77,9 @@ impl Partition {
         else {
             return Ok(Disposition::Deliver);
         };
+        if step.confirmed_count(delivery) < dead_letters.receives_max {
+            return self.postpone(step, candidate.seq, delivery.clone());
+        }
         if !step.has_move_budget() {
             return Ok(Disposition::Blocked);
         }

@@ -9,6 +9,7 @@ use squorum_proto::queue::{AttemptRow, DeliveryReference};
 use squorum_store::{StoreError, Txn};
 use squorum_types::Timestamp;
 
+use super::confirmation::{close_delivery, may_lower_count};
 use super::{AttemptHash, Partition};
 use crate::keys::Table;
 use crate::rows;
@@ -30,13 +31,10 @@ impl Partition {
         // expired, allowing another consumer to receive the message.
         let is_current = row.delivery_number == delivery.delivery_number;
         let has_other_delivery = !is_current && row.delivery_number != 0;
-        // Don't let the receive count of a transferred message drop to 0. A transferred message
-        // must always have a delivery row, but that row is deleted if undoing a delivery brings the
-        // count down to 0.
-        let was_transferred = row.sent_at_ms > 0 || row.source.is_some();
-        if row.receive_count > u64::from(has_other_delivery) + u64::from(was_transferred) {
+        if may_lower_count(&row, has_other_delivery) {
             row.receive_count -= 1;
         }
+        close_delivery(&mut row, delivery.delivery_number);
         if is_current {
             // Reset the delivery number to 0, which no receipt handle uses. If a `Release` command
             // later undoes the receive, the number will no longer match, so the command will leave
@@ -54,20 +52,20 @@ impl Partition {
         Ok(())
     }
 
-    /// Removes deferred messages from the record of a receive attempt, so that retrying the receive
-    /// does not return them.
+    /// Removes deferred or undone deliveries from the record of a receive attempt, so that retrying
+    /// the receive does not return them.
     pub(crate) fn remove_from_attempt<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         hash: AttemptHash,
-        deferred: &[DeliveryReference],
+        removed: &[DeliveryReference],
     ) -> Result<(), StoreError> {
         let key = self.keys.hashed(Table::Attempt, hash);
         let Some(mut attempt) = rows::get::<AttemptRow, _>(step.txn, &key)? else {
             return Ok(());
         };
         attempt.deliveries.retain(|delivered| {
-            let mut numbers = deferred.iter().map(|delivery| delivery.delivery_number);
+            let mut numbers = removed.iter().map(|delivery| delivery.delivery_number);
             !numbers.any(|number| number == delivered.delivery_number)
         });
         if attempt.deliveries.is_empty() {

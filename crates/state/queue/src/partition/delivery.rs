@@ -3,8 +3,9 @@
 use squorum_proto::queue::{CauseKind, DeliveredMessage, DeliveryRow};
 use squorum_store::{StoreError, Txn};
 
+use super::confirmation::close_delivery;
 use super::fifo::GroupOrder;
-use super::{Partition, State};
+use super::{CommandId, Partition, State};
 use crate::rows;
 use crate::step::Step;
 use crate::stored_message::StoredMessage;
@@ -55,6 +56,7 @@ impl Partition {
         step: &mut Step<'_, T>,
         candidate: Candidate,
         visibility_timeout_ms: u64,
+        receive: CommandId,
     ) -> Result<DeliveredMessage, StoreError> {
         let Candidate {
             seq,
@@ -65,14 +67,7 @@ impl Partition {
             message,
         } = candidate;
         if step.wants_bodies {
-            let message = match message {
-                Some(message) => Some(message),
-                None => self.read_message(step, lane, seq)?,
-            };
-            if message.as_ref().is_some_and(StoredMessage::is_stub) {
-                step.stubs.push(self.keys.message(lane, seq));
-            }
-            step.messages.extend(message);
+            self.add_to_response(step, lane, seq, message)?;
         }
         let (now, has_row) = (step.now.0, delivery.is_some());
         let mut delivery = delivery.unwrap_or(DeliveryRow {
@@ -86,6 +81,7 @@ impl Partition {
             delivery.deadline_ms == 0,
             "cannot deliver a message that is already in flight"
         );
+        step.close_confirmed(&mut delivery);
         let was_deferred = std::mem::take(&mut delivery.is_deferred);
         let was_changed = std::mem::take(&mut delivery.is_visibility_changed);
         delivery.is_hidden_by_older_handle = false;
@@ -97,6 +93,7 @@ impl Partition {
         *step.next_delivery_number += 1;
         delivery.receive_count += 1;
         delivery.received_at_ms = now;
+        step.open_receive(&mut delivery, receive);
         let delivered = DeliveredMessage {
             seq,
             delivery_number: delivery.delivery_number,
@@ -123,6 +120,25 @@ impl Partition {
             }
         }
         Ok(delivered)
+    }
+
+    /// Adds a message to the response, and reads it first unless the scan has already done so.
+    fn add_to_response<T: Txn>(
+        &self,
+        step: &mut Step<'_, T>,
+        lane: u32,
+        seq: u64,
+        message: Option<StoredMessage>,
+    ) -> Result<(), StoreError> {
+        let message = match message {
+            Some(message) => Some(message),
+            None => self.read_message(step, lane, seq)?,
+        };
+        if message.as_ref().is_some_and(StoredMessage::is_stub) {
+            step.stubs.push(self.keys.message(lane, seq));
+        }
+        step.messages.extend(message);
+        Ok(())
     }
 
     /// Hides a previously received message until `deadline_ms`. The message may be in any state.
@@ -226,6 +242,8 @@ impl Partition {
             "a delivered message must have a nonzero receive count"
         );
         delivery.receive_count -= 1;
+        let number = delivery.delivery_number;
+        close_delivery(&mut delivery, number);
         // Invalidate the receipt handle by resetting the delivery number to 0, which no handle
         // uses.
         delivery.delivery_number = 0;

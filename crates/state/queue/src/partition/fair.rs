@@ -116,7 +116,7 @@ impl Partition {
                     taken.messages += 1;
                     chosen.push(candidate);
                 }
-                Disposition::Removed => {}
+                Disposition::Removed | Disposition::Postponed => {}
                 Disposition::Blocked => break,
             }
         }

@@ -63,6 +63,11 @@ impl Partition {
                 match self.expire_or_move(step, candidate)? {
                     Disposition::Deliver => {}
                     Disposition::Removed => removed_any = true,
+                    // The later messages of the group must not be dead-lettered first.
+                    Disposition::Postponed => {
+                        removed_any = true;
+                        break;
+                    }
                     Disposition::Blocked => return Ok((Vec::new(), Vec::new())),
                 }
             }
@@ -215,6 +220,22 @@ impl Partition {
                 GroupOrder::Last => self.next_back_order(),
             };
             self.make_available(step, group_id, &mut group, position);
+            rows::put(step.txn, self.keys.message_group(group_id), &group);
+        }
+        Ok(())
+    }
+
+    /// Called when a visible message is hidden without being delivered. If it is the first message in
+    /// its group, the group is locked.
+    pub(super) fn on_message_hidden<T: Txn>(
+        &mut self,
+        step: &mut Step<'_, T>,
+        group_id: &str,
+        seq: u64,
+    ) -> Result<(), StoreError> {
+        let mut group = self.group(step, group_id)?;
+        if group.head_seq == seq {
+            self.make_unavailable(step, &mut group);
             rows::put(step.txn, self.keys.message_group(group_id), &group);
         }
         Ok(())

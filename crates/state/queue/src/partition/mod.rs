@@ -24,6 +24,7 @@
 mod advance;
 mod arrival;
 mod attempts;
+mod confirmation;
 mod credit;
 mod dead_letters;
 mod deduplication;
@@ -35,6 +36,7 @@ mod fifo;
 mod gaps;
 mod missing;
 mod moving;
+mod overtaking;
 mod removal;
 mod sample;
 mod scheduled_messages;
@@ -61,10 +63,12 @@ use crate::step::Step;
 use crate::{Limits, rows};
 
 pub(crate) use attempts::{AttemptHash, Replay};
+pub(crate) use confirmation::CommandId;
 pub use credit::{CreditNotice, read_credit_notices};
 pub(crate) use dead_letters::{is_valid_target, shard_of};
 pub(crate) use delivery::Candidate;
 pub(crate) use failure::is_in_flight;
+pub(crate) use overtaking::Destinations;
 pub(crate) use scheduled_messages::{SCHEDULED, scheduled_due, scheduled_time};
 pub(crate) use selected::Action;
 pub(crate) use state::State;

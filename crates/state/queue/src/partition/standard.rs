@@ -81,7 +81,7 @@ impl Partition {
             };
             match self.take_candidate(step, &candidate, sort_key)? {
                 Disposition::Deliver => chosen.push(candidate),
-                Disposition::Removed => removed_any = true,
+                Disposition::Removed | Disposition::Postponed => removed_any = true,
                 Disposition::Blocked => return Ok(false),
             }
         }

@@ -44,6 +44,7 @@ pub(crate) fn received(
         messages,
         attempt_hash,
         partition,
+        confirm_within_ms: None,
     })
 }
 

@@ -50,6 +50,7 @@ pub(crate) fn limits(rules: Rules, caches: Caches, step_budget: usize) -> Limits
         sessions_max: rules.sessions_max,
         session_ttl_ms: rules.session_ttl_ms,
         session_idle_ms: rules.session_idle_ms,
+        confirmation_wait_ms: 30_000,
         step_budget,
         // Scale this limit with the step budget, so that tests with a small budget can only move a
         // few messages per entry.

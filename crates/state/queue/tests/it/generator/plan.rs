@@ -224,6 +224,7 @@ impl Generator {
                 Bytes::new()
             },
             replay_only: attempt && random.once_in(4),
+            node: 0,
         };
         if attempt {
             self.last_attempt = Some(receive.clone());

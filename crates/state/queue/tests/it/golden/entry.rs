@@ -189,6 +189,7 @@ fn receive() {
         visibility_timeout_ms: 30_000,
         attempt_hash: sixteen(0xcc),
         replay_only: true,
+        node: 0,
     };
     check_command(
         "Receive",
@@ -281,6 +282,7 @@ fn transfer_commands() {
             origin: 300,
             target: dead_letters().target,
         }],
+        destinations: Vec::new(),
     };
     check_command(
         "MoveMessages",

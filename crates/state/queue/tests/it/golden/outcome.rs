@@ -22,6 +22,7 @@ pub(super) fn progress() -> proto::MoveProgress {
         in_transfer: 4,
         moved: 5,
         unrouted: Some(proto::Unrouted { origin: 7 }),
+        end_seq: 0,
     }
 }
 
@@ -76,6 +77,7 @@ fn outcomes() {
         partition: Some(proto::Partition {
             queue: 300,
             index: 2,
+            confirm_within_ms: None,
         }),
     };
     check_outcome(

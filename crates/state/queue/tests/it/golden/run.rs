@@ -60,6 +60,7 @@ fn receive(partition: proto::Partition, visibility_timeout_ms: u64) -> Operation
         visibility_timeout_ms,
         attempt_hash: sixteen(7),
         replay_only: false,
+        node: 0,
     })
 }
 

@@ -54,6 +54,7 @@ impl Partition {
                     messages: deliveries,
                     attempt_hash: receive.attempt_hash.clone(),
                     partition: receive.partition,
+                    confirm_within_ms: None,
                 },
                 holders: 1,
             });

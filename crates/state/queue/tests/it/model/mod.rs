@@ -284,6 +284,7 @@ impl Model {
             Operation::TruncateOutbox(truncate) => self.truncate_outbox(truncate),
             Operation::MoveMessages(command) => self.move_messages(command),
             Operation::ActOnMessages(command) => self.act_on_messages(command),
+            Operation::EndEarlierSessions(_) => unreachable!("the generator never ends a session"),
             Operation::Defer(_) => unreachable!("the generator never produces `Defer`"),
             Operation::Restore(_) => unreachable!("the generator never produces `Restore`"),
             Operation::Publish(_) | Operation::ReplaceNamed(_) => {
@@ -554,7 +555,14 @@ impl Model {
         done()
     }
 
+    pub(crate) fn has_overtaking(&self) -> bool {
+        self.feature_level >= 18
+    }
+
     fn move_messages(&mut self, command: &proto::MoveMessages) -> proto::Outcome {
+        if !command.destinations.is_empty() && !self.has_overtaking() {
+            return rejected(RejectionReason::Malformed);
+        }
         let (clock_ms, rules) = (self.clock_ms(), self.rules);
         let key = key_of(&command.partition);
         let queue = match self.queues.get(&key.0) {
@@ -574,12 +582,19 @@ impl Model {
             dead_letters: dead_letters.filter(|_| !queue.dead_letters_gone),
             outbox: &mut self.outbox,
         };
-        let unrouted = partition.move_out(&mut context, queue.settings.fifo, command);
+        let mut step = proto::MoveStep {
+            destinations: command.destinations.clone(),
+            ..Default::default()
+        };
+        let unrouted = partition.move_out(&mut context, queue.settings.fifo, command, &mut step);
         let unrouted = unrouted.and_then(|seq| partition.message(seq));
         self.unrouted = unrouted.map(|message| (message.sent_at_ms, message.envelope.clone()));
-        proto::Outcome {
-            kind: Some(Kind::Progress(partition.progress.unwrap_or_default())),
-        }
+        step.progress = partition.progress;
+        let kind = match command.destinations.is_empty() {
+            true => Kind::Progress(partition.progress.unwrap_or_default()),
+            false => Kind::MoveStep(step),
+        };
+        proto::Outcome { kind: Some(kind) }
     }
 
     /// Returns the messages that a receive delivered, skipping any that no longer exist.
