@@ -110,6 +110,14 @@ pub enum Feature {
     Schedules,
     /// Receipt handles consist only of letters and digits. An older node would reject such a handle.
     AlphanumericHandles,
+    /// A move task passes over the messages whose destination cannot take them.
+    MoveOvertaking,
+    /// A delivery counts toward dead-lettering only once its gateway has confirmed it, and can be
+    /// undone after its visibility timeout.
+    ConfirmedReceives,
+    /// A shard records whether clients have stored anything in it, so that declared schedules and
+    /// subscriptions do not prevent a restore.
+    UnusedShards,
 }
 
 impl Feature {
@@ -152,7 +160,10 @@ impl Feature {
             Feature::NearestPartition | Feature::OlderHandleChanges => 15,
             Feature::Controls | Feature::Causes | Feature::SavedJobStates => 16,
             Feature::Schedules => 17,
-            Feature::AlphanumericHandles => 18,
+            Feature::UnusedShards
+            | Feature::AlphanumericHandles
+            | Feature::MoveOvertaking
+            | Feature::ConfirmedReceives => 18,
         }
     }
 

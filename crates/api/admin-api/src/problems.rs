@@ -32,9 +32,9 @@ pub struct Diagnosis {
     /// closest of these.
     pub problem: Problem,
     /// The exact kind of problem. This is the value of `problem`, or one of `paused`, `limited`,
-    /// `queue-full`, `expiry-risk` and `inactive-controls`. For a schedule group, it is
-    /// `failing-schedules`, `waiting-schedules` or `lost-runs`. Later versions may add values. Older
-    /// nodes omit the field.
+    /// `queue-full`, `expiry-risk`, `stalled-redrive` and `inactive-controls`. For a schedule group,
+    /// it is `failing-schedules`, `waiting-schedules` or `lost-runs`. Later versions may add values.
+    /// Older nodes omit the field.
     #[serde(default)]
     pub kind: String,
     /// A short name for the kind of problem, such as `poison message`.

@@ -18,7 +18,7 @@ use super::diagnosis::{Evidence, WAIT_MAX, diagnose};
 use super::inspection::Inspections;
 use super::members::Members;
 use super::reports::Responses;
-use super::survey::Survey;
+use super::survey::{LastKnown, Survey};
 use super::{
     Backlogs, Diagnosis, FEW_QUEUES, Freshness, QueueOverview, QueuesOverview, Subscribers, wire,
 };
@@ -39,6 +39,7 @@ pub(super) struct Collector {
     pub(super) onsets: Onsets,
     catalog: Catalog,
     pub(super) inspections: Inspections,
+    pub(super) last_known: LastKnown,
     /// The time at which each failing job was first reported. An idle job has no other start time.
     job_onsets: BTreeMap<String, u64>,
     previous: Timestamp,
@@ -63,6 +64,8 @@ impl Collector {
         let failing_jobs = self.failing_jobs(&messages, now);
         let mappings = failing_jobs.iter().filter(|job| !job.queue_arn.is_empty());
         let mappings = BTreeMap::from_iter(mappings.map(|job| (QueueId(job.queue), job)));
+        let stalls = self.members.stalled_moves();
+        let stalls = BTreeMap::from_iter(stalls.map(|it| (QueueId(it.queue), it)));
 
         let mut onsets = Onsets::with_capacity(self.onsets.len());
         let queues = self.catalog.entries.iter().map(|entry| {
@@ -85,6 +88,7 @@ impl Collector {
                 expired: survey.expiries.get(&id).copied(),
                 dead_letters,
                 failing_mapping: mappings.get(&id).copied(),
+                stalled_move: stalls.get(&id).copied(),
                 previous: self.previous,
                 first,
                 now,

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::time::Duration;
 
 use squorum_cluster::merge_drops;
-use squorum_proto::gateway::ReadTrafficRequest;
+use squorum_proto::gateway::{ReadTrafficRequest, StalledMove};
 use squorum_proto::push::{DropReport, JobReport};
 use squorum_types::{NodeId, QueueId};
 use tokio::time::Instant;
@@ -35,6 +35,7 @@ struct MemberCopy {
     queues: HashMap<QueueId, (Instant, QueueTraffic)>,
     failing_jobs: Vec<JobReport>,
     drops: Vec<DropReport>,
+    stalled_moves: Vec<StalledMove>,
     requested_at: Instant,
     process: u64,
     is_responsive: bool,
@@ -101,6 +102,7 @@ impl Members {
             queues,
             failing_jobs: report.failing_jobs,
             drops: report.drops,
+            stalled_moves: report.stalled_moves,
             requested_at,
             process: report.process,
             is_responsive: true,
@@ -127,6 +129,10 @@ impl Members {
 
     pub(super) fn failing_jobs(&self) -> impl Iterator<Item = &JobReport> {
         self.responsive().flat_map(|copy| &copy.failing_jobs)
+    }
+
+    pub(super) fn stalled_moves(&self) -> impl Iterator<Item = &StalledMove> {
+        self.responsive().flat_map(|copy| &copy.stalled_moves)
     }
 
     pub(super) fn drops(&self) -> Vec<DropReport> {
@@ -162,6 +168,7 @@ mod tests {
             queues: queues.into_iter().collect(),
             failing_jobs: Vec::new(),
             drops: Vec::new(),
+            stalled_moves: Vec::new(),
             process,
             outcomes: Default::default(),
         };

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use squorum_proto::gateway::StalledMove;
 use squorum_proto::push::JobReport;
 use squorum_types::Timestamp;
 
@@ -35,6 +36,8 @@ pub enum Problem {
     /// Messages are waiting for a mapping that is disabled. Contains the ARN of its function.
     MappingPaused(String),
     Full,
+    /// The messages of the queue's move task have stopped arriving.
+    StalledMove(Box<StalledMove>),
     /// Messages are waiting, and the consumers already use what the limits allow.
     Limited,
     NoConsumer,
@@ -71,6 +74,7 @@ impl Problem {
             Problem::FailingFunction(_)
             | Problem::BlockedGroup(_)
             | Problem::PoisonMessage(_)
+            | Problem::StalledMove(_)
             | Problem::HungConsumer(_) => None,
         }
     }

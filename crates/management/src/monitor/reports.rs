@@ -6,7 +6,7 @@ use super::Monitor;
 use futures::future::join_all;
 use squorum_cluster::merge_drops;
 use squorum_functions::PushHost;
-use squorum_proto::gateway::{OutcomeSample, ReadTrafficRequest, ReadTrafficResponse};
+use squorum_proto::gateway::{OutcomeSample, ReadTrafficRequest, ReadTrafficResponse, StalledMove};
 use squorum_proto::push::{DropReport, JobReport};
 use squorum_types::{NodeId, QueueId};
 use tokio::time::Instant;
@@ -26,6 +26,7 @@ pub(crate) struct Report {
     pub(super) queues: Vec<(QueueId, QueueTraffic)>,
     pub(super) failing_jobs: Vec<JobReport>,
     pub(super) drops: Vec<DropReport>,
+    pub(super) stalled_moves: Vec<StalledMove>,
     pub(super) outcomes: Vec<OutcomeSample>,
     /// A number that changes when the member restarts.
     pub(super) process: u64,
@@ -109,7 +110,10 @@ impl Monitor {
                 ..Report::default()
             };
         }
+        let stalls = &self.gateway.activity.stalled_moves;
+        let stalled_moves = stalls.lock().values().cloned().collect();
         Report {
+            stalled_moves,
             process: *self.process.get_or_init(|| self.gateway.entropy.next_u64()),
             queues: traffic.read(request.changed_within_ms.map(Duration::from_millis)),
             failing_jobs: self.gateway.push_activity().problems(JOBS_MAX).0,
@@ -129,6 +133,7 @@ impl From<ReadTrafficResponse> for Report {
                 .collect(),
             failing_jobs: response.failing_jobs,
             drops: response.drops,
+            stalled_moves: response.stalled_moves,
             outcomes: response.outcomes,
             process: response.process,
         }
@@ -144,6 +149,7 @@ impl From<Report> for ReadTrafficResponse {
                 .collect(),
             failing_jobs: report.failing_jobs,
             drops: report.drops,
+            stalled_moves: report.stalled_moves,
             outcomes: report.outcomes,
             process: report.process,
         }

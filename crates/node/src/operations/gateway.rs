@@ -1,20 +1,23 @@
 //! The state that all client operations share, and the traits that the gateway implements by
 //! delegating to it.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use parking_lot::Mutex;
 use squorum_cluster::{ClusterView, MembershipWatch};
 use squorum_consensus::ApplyOn;
 use squorum_identities::{Access, Credential, CredentialError, Identities, ObservedDenials};
 use squorum_log::Log;
 use squorum_meta::ClusterId;
+use squorum_proto::gateway::StalledMove;
 use squorum_records::{Change, ChangeError, RecordError, RecordKey, Records};
 use squorum_store::StateStore;
-use squorum_types::{Entropy, TimeLimits, Timestamp};
+use squorum_types::{Entropy, QueueId, TimeLimits, Timestamp};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -95,6 +98,8 @@ pub struct Activity {
     pub metrics: Arc<NodeMetrics>,
     pub traffic: Arc<Traffic>,
     pub denials: Arc<ObservedDenials>,
+    /// The stalled task of each dead-letter queue, while this node runs the move tasks.
+    pub stalled_moves: Mutex<BTreeMap<QueueId, StalledMove>>,
 }
 
 impl fmt::Debug for Gateway {

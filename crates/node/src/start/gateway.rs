@@ -73,6 +73,7 @@ pub(super) fn new_gateway(
             metrics: Arc::clone(&parts.metrics),
             traffic: Arc::default(),
             denials: Arc::default(),
+            stalled_moves: parking_lot::Mutex::default(),
         },
         push: PushState::new(Arc::clone(&options.push)),
         entropy: Arc::clone(&parts.entropy),

@@ -91,7 +91,7 @@ impl Subject<'_> {
         self.warning("inactive controls", cause, next_step, None)
     }
 
-    fn warning(
+    pub(super) fn warning(
         &self,
         title: &str,
         cause: String,

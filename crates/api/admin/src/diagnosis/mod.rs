@@ -5,6 +5,7 @@
 
 mod controls;
 mod deliveries;
+mod moves;
 mod queues;
 mod schedules;
 mod text;

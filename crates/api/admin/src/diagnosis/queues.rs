@@ -13,7 +13,7 @@ use super::{new, of_job};
 const REDRIVE_ADVICE: &str = "Fix the causes that `squorum queue causes` lists for this queue. Then redrive the dead letters.";
 
 /// Returns the closest kind that released clients know. An expiry risk is reported as expiring
-/// messages, and the other problems of delivery controls are reported as a backlog.
+/// messages, and a stalled redrive and the other problems of delivery controls as a backlog.
 pub(crate) fn kind_of(problem: &Problem) -> Kind {
     match problem {
         Problem::DeadLetterQueueMissing => Kind::DeadLetterQueueMissing,
@@ -30,6 +30,7 @@ pub(crate) fn kind_of(problem: &Problem) -> Kind {
         | Problem::Paused
         | Problem::MappingPaused(_)
         | Problem::Full
+        | Problem::StalledMove(_)
         | Problem::Limited
         | Problem::InactiveControls => Kind::Backlog,
         Problem::DeadLetters { .. } => Kind::DeadLetters,
@@ -43,6 +44,7 @@ pub(crate) fn rank_of(problem: &Problem) -> (Kind, u8) {
         Problem::PauseOutlastsRetention => (Kind::ExpiringMessages, 1),
         Problem::Paused | Problem::MappingPaused(_) => (Kind::ExpiringMessages, 2),
         Problem::Full => (Kind::ExpiringMessages, 3),
+        Problem::StalledMove(_) => (Kind::ExpiringMessages, 4),
         Problem::RetriesOutlastRetention(_) => (Kind::HoldsDeadLetters, 1),
         Problem::InactiveControls => (Kind::HoldsDeadLetters, 2),
         problem => (kind_of(problem), 0),
@@ -95,6 +97,7 @@ pub(crate) fn explain(
         Problem::MappingPaused(function) => subject.mapping_paused(function),
         Problem::PauseOutlastsRetention => subject.pause_outlasts_retention(),
         Problem::Full => subject.full(),
+        Problem::StalledMove(stall) => subject.stalled_move(stall),
         Problem::Limited => subject.limited(),
         Problem::RetriesOutlastRetention(total) => subject.retries_outlast_retention(*total),
         Problem::InactiveControls => subject.inactive_controls(),

@@ -5,6 +5,7 @@ mod controls;
 use std::cmp::Reverse;
 use std::time::Duration;
 
+use squorum_proto::gateway::StalledMove;
 use squorum_proto::push::JobReport;
 use squorum_queue::UnfinishedMessage;
 use squorum_types::Timestamp;
@@ -36,6 +37,7 @@ pub(super) struct Evidence<'a> {
     /// The number of visible messages in the queue's dead-letter queue.
     pub(super) dead_letters: u64,
     pub(super) failing_mapping: Option<&'a JobReport>,
+    pub(super) stalled_move: Option<&'a StalledMove>,
     /// The time of the previous diagnosis, or 0 if there was none. A problem that is new must have
     /// begun after that time.
     pub(super) previous: Timestamp,
@@ -66,6 +68,7 @@ pub(super) fn diagnose(evidence: &Evidence<'_>) -> Vec<Diagnosis> {
         evidence.pause_outlasts_retention(),
         evidence.paused(),
         evidence.full(),
+        evidence.stalled_move(),
         evidence.waiting(),
         evidence.dead_letters(),
         evidence.retries_outlast_retention(),
@@ -152,6 +155,12 @@ impl Evidence<'_> {
         let since = starts.into_iter().flatten().min()?;
         let expired = self.expired.map(Box::new);
         Some((Problem::Expiring { expired, time_left }, since))
+    }
+
+    fn stalled_move(&self) -> Found {
+        let stall = Box::new(self.stalled_move?.clone());
+        let since = Timestamp(stall.since_ms);
+        Some((Problem::StalledMove(stall), since))
     }
 
     fn waiting(&self) -> Found {

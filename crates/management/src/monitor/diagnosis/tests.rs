@@ -114,6 +114,7 @@ impl Queue {
             expired: self.expired,
             dead_letters: 0,
             failing_mapping: None,
+            stalled_move: None,
             previous: seconds_ago(5),
             first: seconds_ago(self.uptime_seconds),
             now: NOW,

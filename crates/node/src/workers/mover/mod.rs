@@ -7,34 +7,31 @@
 
 mod origins;
 mod routes;
+mod stall;
 mod state;
+mod step;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::{join_all, try_join_all};
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
 use squorum_cluster::stopped;
-use squorum_meta::Command;
-use squorum_meta::command::ReportMove;
-use squorum_proto::queue::command::Operation;
-use squorum_proto::queue::outcome::Kind;
-use squorum_proto::queue::{MoveMessages, MoveProgress, MoveRoute, RejectionReason};
-use squorum_queue::StoredMessage;
-use squorum_types::service::{MoveStatus, MoveTask, QueueInfo, ServiceError};
-use squorum_types::{QueueId, ShardId};
+use squorum_types::QueueId;
+use squorum_types::service::{MoveTask, QueueInfo, ServiceError};
 use tokio::sync::watch;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
 use self::state::TaskState;
+use self::step::TaskStep;
 use crate::operations::WeakGateway;
 use crate::proposals::MetaHandle;
 use crate::quotas::AccountQuotas;
-use crate::requests::{OperationError, unexpected};
 use crate::shards::Shards;
 
 /// Maximum number of tasks that run concurrently. Accounts share them equally, and additional tasks
-/// wait until others finish.
+/// wait until others finish or stall.
 const TASKS_MAX: usize = 64;
 /// Maximum number of active tasks from which the running ones are chosen.
 const CANDIDATES_MAX: usize = 4_096;
@@ -48,8 +45,6 @@ pub(crate) struct Mover {
     shards: Shards,
     quotas: Arc<AccountQuotas>,
     gateway: WeakGateway,
-    /// The rate limiter and progress of each running task, keyed by queue and task number.
-    states: BTreeMap<(QueueId, u64), TaskState>,
 }
 
 impl Mover {
@@ -64,63 +59,85 @@ impl Mover {
             shards,
             quotas,
             gateway,
-            states: BTreeMap::new(),
         }
     }
 
-    pub(crate) async fn run(mut self, mut shutdown: watch::Receiver<bool>) {
+    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         loop {
             tokio::select! {
-                () = self.round() => {}
+                () = self.lead() => self.retain_stalls(&BTreeSet::new()),
                 () = stopped(&mut shutdown) => return,
             }
         }
     }
 
-    async fn round(&mut self) {
+    /// Waits until this node is the leader, and runs the tasks until it no longer is. A slow step
+    /// delays only its own task.
+    async fn lead(&self) {
         let mut leadership = self.meta.group.watch_leadership();
         let leads = leadership.wait_for(|leadership| leadership.ready_to_serve);
         if leads.await.is_err() {
             return std::future::pending().await;
         }
-        let tasks = self.active_tasks().unwrap_or_else(|error| {
-            tracing::warn!(%error, "could not read the message move tasks");
-            Vec::new()
-        });
-        let mut states = BTreeMap::new();
-        for (info, task) in &tasks {
-            let key = (info.id, task.number);
-            states.insert(key, self.states.remove(&key).unwrap_or_default());
-        }
-        self.states = states;
-        if tasks.is_empty() {
-            let _ = tokio::time::timeout(ROUND_INTERVAL, self.meta.moves_changed()).await;
-            return;
-        }
-        let next = Instant::now() + STEP;
-        let (meta, shards, quotas) = (&self.meta, &self.shards, &self.quotas);
-        let states = self.states.values_mut();
-        // `tasks` and `states` line up because both are sorted by queue ID.
-        let steps = tasks.iter().zip(states).map(|((info, task), state)| {
-            let task_step = TaskStep {
-                meta,
-                shards,
-                gateway: &self.gateway,
-                info,
-                task,
-                is_paused: quotas.pauses_move(info, task),
-            };
-            async move {
-                if let Err(error) = task_step.step(state).await {
-                    tracing::debug!(queue = %info.id, %error, "a message move task could not make progress; will retry");
-                }
+        let mut states = BTreeMap::<QueueId, TaskState>::new();
+        let (mut busy, mut steps) = (BTreeSet::new(), FuturesUnordered::new());
+        while leadership.borrow().ready_to_serve {
+            let next = Instant::now() + STEP;
+            let mut queues = self.active_queues().unwrap_or_else(|error| {
+                tracing::warn!(%error, "could not read the message move tasks");
+                Vec::new()
+            });
+            let active = BTreeSet::from_iter(queues.iter().map(|info| info.id));
+            states.retain(|queue, _| active.contains(queue));
+            self.retain_stalls(&active);
+            if queues.is_empty() && steps.is_empty() {
+                let _ = timeout(ROUND_INTERVAL, self.meta.moves_changed()).await;
+                continue;
             }
-        });
-        join_all(steps).await;
-        tokio::time::sleep_until(next).await;
+            queues.retain(|info| !busy.contains(&info.id));
+            // Stalled tasks come last, and take turns.
+            queues.sort_by_key(|info| states.get(&info.id).and_then(|it| it.found_stalled_at));
+            for info in queues.into_iter().take(TASKS_MAX - steps.len()) {
+                busy.insert(info.id);
+                let state = states.remove(&info.id);
+                steps.push(self.step(info, state));
+            }
+            while let Ok(Some((queue, state))) = timeout_at(next, steps.next()).await {
+                busy.remove(&queue);
+                states.extend(state.map(|state| (queue, state)));
+            }
+            sleep_until(next).await;
+        }
     }
 
-    fn active_tasks(&self) -> Result<Vec<(Arc<QueueInfo>, MoveTask)>, ServiceError> {
+    /// Runs one step of a queue's task, and returns the state for the next one.
+    async fn step(
+        &self,
+        info: Arc<QueueInfo>,
+        state: Option<TaskState>,
+    ) -> (QueueId, Option<TaskState>) {
+        let Some(task) = self.active_task(info.id) else {
+            return (info.id, None);
+        };
+        let state = state.filter(|state| state.task == task.number);
+        let mut state = state.unwrap_or_else(|| TaskState::new(&task, self.meta.wall()));
+        let step = TaskStep {
+            meta: &self.meta,
+            shards: &self.shards,
+            gateway: &self.gateway,
+            info: &info,
+            task: &task,
+            is_over_quota: self.quotas.pauses_move(&info, &task),
+        };
+        if let Err(error) = step.run(&mut state).await {
+            tracing::debug!(queue = %info.id, %error, "a message move task could not make progress; will retry");
+        }
+        (info.id, Some(state))
+    }
+
+    /// Returns the queues that have an active task: every account's first, then every account's
+    /// second, and so on.
+    fn active_queues(&self) -> Result<Vec<Arc<QueueInfo>>, ServiceError> {
         let (mut queues, mut counts) = (Vec::new(), BTreeMap::<_, usize>::new());
         for queue in self.meta.active_moves(CANDIDATES_MAX)? {
             if let Some(info) = self.meta.live_queue(queue)? {
@@ -129,133 +146,22 @@ impl Mover {
                 queues.push((*count, info));
             }
         }
-        // Take every account's first task, then every account's second task, and so on.
         queues.sort_by_key(|(position, _)| *position);
-        queues.truncate(TASKS_MAX);
-        queues.sort_by_key(|(_, info)| info.id);
-        let mut active = Vec::new();
-        for (_, info) in queues {
-            let tasks = self.meta.move_tasks(info.id)?;
-            let task = tasks.into_iter().find(|task| task.status.is_active());
-            active.extend(task.map(|task| (info, task)));
-        }
-        Ok(active)
-    }
-}
-
-/// The context for one step of one move task.
-struct TaskStep<'a> {
-    meta: &'a MetaHandle,
-    shards: &'a Shards,
-    gateway: &'a WeakGateway,
-    info: &'a QueueInfo,
-    task: &'a MoveTask,
-    is_paused: bool,
-}
-
-impl TaskStep<'_> {
-    async fn step(&self, state: &mut TaskState) -> Result<(), ServiceError> {
-        let cancelling = self.task.status == MoveStatus::Cancelling;
-        let routes = self.routes(state).await?;
-        let failure = routes.as_ref().err().copied();
-        let may_move = !cancelling && failure.is_none() && state.failure.is_none();
-        let routes = routes.unwrap_or_default();
-        let count = if may_move && !self.is_paused {
-            state.count(self.task).min(self.space(&routes).await?)
-        } else {
-            0
-        };
-        let steps = self.move_messages(state, count, routes);
-        let steps = steps.await?;
-        state.set_left(steps.iter().map(|(progress, _)| progress.left));
-        for (progress, message) in &steps {
-            if let Some(unrouted) = progress.unrouted
-                && let Some(failure) = self
-                    .resolve_origin(state, unrouted, message.as_ref())
-                    .await?
-            {
-                state.failure = Some(failure);
-            }
-        }
-        let metrics = steps.iter().map(|(progress, _)| progress);
-        let sum = |field: fn(&MoveProgress) -> u64| metrics.clone().map(field).sum::<u64>();
-        let moved = sum(|it| it.moved);
-        // Do not report the task as finished while any of its messages are still in transit.
-        let settled = sum(|it| it.in_transfer) == 0;
-        let end = if !settled {
-            None
-        } else if cancelling {
-            Some(MoveStatus::Cancelled)
-        } else if let Some(failure) = failure.or(state.failure) {
-            Some(MoveStatus::Failed(failure))
-        } else {
-            (sum(|it| it.left) == 0).then_some(MoveStatus::Completed)
-        };
-        if end.is_some() || state.report_is_due(moved) {
-            self.report(moved, end).await?;
-        }
-        Ok(())
+        Ok(queues.into_iter().map(|(_, info)| info).collect())
     }
 
-    async fn report(&self, moved: u64, end: Option<MoveStatus>) -> Result<(), ServiceError> {
-        let report = ReportMove {
-            queue: self.info.id,
-            number: self.task.number,
-            moved,
-            end,
-        };
-        self.meta.propose(&Command::ReportMove(report)).await?;
-        Ok(())
-    }
-
-    /// Moves `count` messages, spread across the queue's partitions. Returns the progress of each
-    /// partition. If a partition found a message whose destination queue is unknown, that message
-    /// is returned as well.
-    async fn move_messages(
-        &self,
-        state: &mut TaskState,
-        count: u32,
-        routes: Vec<MoveRoute>,
-    ) -> Result<Vec<(MoveProgress, Option<StoredMessage>)>, ServiceError> {
-        let partitions: Vec<_> = self.info.partitions(self.shards.initial_count()).collect();
-        let shares = state.shares(count, partitions.len());
-        let moves = partitions.into_iter().zip(shares);
-        let moves = moves.map(|(partition, count)| {
-            let command = MoveMessages {
-                task: self.task.number,
-                partition: Some(partition.id.into()),
-                count,
-                routes: routes.clone(),
-            };
-            self.move_in(partition.shard, command)
+    fn active_task(&self, queue: QueueId) -> Option<MoveTask> {
+        let tasks = self.meta.move_tasks(queue).inspect_err(|error| {
+            tracing::warn!(%queue, %error, "could not read the message move tasks");
         });
-        try_join_all(moves).await
+        tasks.ok()?.into_iter().find(|task| task.status.is_active())
     }
 
-    async fn move_in(
-        &self,
-        shard: ShardId,
-        command: MoveMessages,
-    ) -> Result<(MoveProgress, Option<StoredMessage>), ServiceError> {
-        let shard = self.shards.require(shard)?;
-        if !shard.is_available() {
-            // Let the other partitions continue, but keep the task from finishing without this one.
-            let waiting = MoveProgress {
-                in_transfer: 1,
-                ..MoveProgress::default()
-            };
-            return Ok((waiting, None));
-        }
-        let session = &shard.session;
-        let response = session.propose(Operation::MoveMessages(command)).await;
-        if let Err(OperationError::Rejected(RejectionReason::VersionUnknown)) = response {
-            // Send the queue's settings to the shard so that the next step can succeed.
-            session.propose(self.meta.configure(self.info)?).await?;
-        }
-        let applied = response?;
-        match applied.kind {
-            Kind::Progress(progress) => Ok((progress, applied.messages.into_iter().next())),
-            other => Err(unexpected(&other)),
+    /// Stops reporting the stalls of all other queues.
+    fn retain_stalls(&self, queues: &BTreeSet<QueueId>) {
+        if let Some(gateway) = self.gateway.get() {
+            let mut stalls = gateway.activity.stalled_moves.lock();
+            stalls.retain(|queue, _| queues.contains(queue));
         }
     }
 }

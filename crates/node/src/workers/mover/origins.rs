@@ -14,8 +14,8 @@ use squorum_queue::StoredMessage;
 use squorum_types::service::{MoveFailure, QueueInfo, ServiceError};
 use squorum_types::{QueueArn, QueueId};
 
-use super::TaskStep;
 use super::state::TaskState;
+use super::step::TaskStep;
 
 impl TaskStep<'_> {
     /// Looks up the source queue of a message that the shard could not move because its destination

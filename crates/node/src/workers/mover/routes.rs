@@ -1,14 +1,28 @@
 //! Determines the destination queues for the messages of a move task.
 
+use std::collections::BTreeSet;
+
+use futures::future::try_join_all;
 use squorum_meta::QueueKey;
 use squorum_proto::queue::{MoveRoute, TransferTarget};
 use squorum_types::QueueId;
 use squorum_types::limits::LIST_QUEUES_MAX;
 use squorum_types::service::{MoveFailure, Page, QueueInfo, ServiceError};
 
-use super::TaskStep;
 use super::state::TaskState;
+use super::step::TaskStep;
 use crate::routing;
+
+/// The current state of a queue to which a task moves messages.
+#[derive(Debug)]
+pub(super) struct Destination {
+    pub(super) queue: QueueId,
+    pub(super) name: String,
+    /// Number of messages that the queue can take.
+    pub(super) space: u32,
+    /// Whether all of the queue's shards have a majority.
+    pub(super) is_available: bool,
+}
 
 impl TaskStep<'_> {
     /// Determines which queues the task's messages should be moved to.
@@ -46,16 +60,41 @@ impl TaskStep<'_> {
         Ok(Ok(routes))
     }
 
-    /// Returns the number of messages that fit into each of the destinations.
-    pub(super) async fn space(&self, routes: &[MoveRoute]) -> Result<u32, ServiceError> {
-        let mut least = u64::MAX;
-        for target in routes.iter().flat_map(|route| &route.target) {
-            let queue = self.meta.queue(QueueId(target.queue))?;
-            if let Some((gateway, queue)) = self.gateway.get().zip(queue) {
-                least = least.min(gateway.space_in(&queue).await.unwrap_or(u64::MAX));
-            }
+    /// Describes each queue that the routes lead to.
+    pub(super) async fn destinations(
+        &self,
+        routes: &[MoveRoute],
+    ) -> Result<Vec<Destination>, ServiceError> {
+        let targets = routes.iter().flat_map(|route| &route.target);
+        let queues = BTreeSet::from_iter(targets.map(|target| QueueId(target.queue)));
+        try_join_all(queues.into_iter().map(|queue| self.destination(queue))).await
+    }
+
+    async fn destination(&self, queue: QueueId) -> Result<Destination, ServiceError> {
+        let mut destination = Destination {
+            queue,
+            name: String::new(),
+            space: u32::MAX,
+            is_available: true,
+        };
+        let Some(info) = self.meta.queue(queue)? else {
+            return Ok(destination);
+        };
+        destination.name = info.name.to_string();
+        destination.is_available = info.partitions(self.shards.initial_count()).all(|it| {
+            self.shards
+                .get(it.shard)
+                .is_some_and(|it| it.is_available())
+        });
+        if info.controls.limits.messages_max.is_some() {
+            // The counts of an unavailable queue would not include the messages on their way to it.
+            let space = match self.gateway.get().filter(|_| destination.is_available) {
+                Some(gateway) => gateway.space_in(&info).await,
+                None => None,
+            };
+            destination.space = space.map_or(0, |it| u32::try_from(it).unwrap_or(u32::MAX));
         }
-        Ok(u32::try_from(least).unwrap_or(u32::MAX))
+        Ok(destination)
     }
 
     fn route(&self, origin: u64, target: &QueueInfo) -> MoveRoute {

@@ -1,10 +1,10 @@
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{MoveMessages, Outcome, RejectionReason};
 use squorum_store::{StoreError, Txn};
-use squorum_types::PartitionId;
+use squorum_types::{Feature, PartitionId};
 
 use super::{TRANSFERS_MAX, rejected};
-use crate::partition::is_valid_target;
+use crate::partition::{Destinations, is_valid_target};
 use crate::shard::{CommandResult, Shard};
 
 /// Moves messages out of one partition on behalf of a message move task.
@@ -22,6 +22,11 @@ pub(super) fn run<T: Txn>(
     if command.task == 0 || command.count as usize > TRANSFERS_MAX || !routes_well_formed {
         return Ok(rejected(RejectionReason::Malformed).into());
     }
+    let is_enabled = command.destinations.is_empty()
+        || Feature::MoveOvertaking.is_enabled_at(shard.feature_level());
+    let Some(mut destinations) = Destinations::new(command).filter(|_| is_enabled) else {
+        return Ok(rejected(RejectionReason::Malformed).into());
+    };
     let known = shard.queues.get(txn, shard.keys, id.queue)?;
     if known.is_some_and(|row| row.dropped) {
         return Ok(rejected(RejectionReason::QueueDropped).into());
@@ -31,12 +36,14 @@ pub(super) fn run<T: Txn>(
     };
     shard.in_partition(txn, id, &queue, wants_bodies, |partition, step| {
         step.may_be_expired = !partition.advance(step)?;
-        partition.begin_move(command.task);
-        partition.move_out(step, command)?;
+        partition.begin_move(command);
+        partition.move_out(step, command, &mut destinations)?;
         partition.advance_head(step)?;
         let progress = partition.row.move_progress.unwrap_or_default();
-        Ok(Outcome {
-            kind: Some(Kind::Progress(progress)),
-        })
+        let kind = match command.destinations.is_empty() {
+            true => Kind::Progress(progress),
+            false => Kind::MoveStep(destinations.into_outcome(progress)),
+        };
+        Ok(Outcome { kind: Some(kind) })
     })
 }

@@ -9,22 +9,29 @@ use squorum_store::{StoreError, Txn};
 use squorum_types::{Feature, Timestamp};
 
 use super::dead_letters::choose_target;
-use super::{Candidate, Partition, State};
+use super::{Candidate, Destinations, Partition, State};
 use crate::rows::corrupt;
 use crate::step::Step;
 use crate::stored_message::MessageHead;
 
 impl Partition {
-    /// Starts tracking `task` if it is newer than the partition's current task. Delayed commands
-    /// from an older task have no effect.
-    pub(crate) fn begin_move(&mut self, task: u64) {
+    /// Starts tracking the command's task if it is newer than the partition's current task. Delayed
+    /// commands from an older task have no effect.
+    pub(crate) fn begin_move(&mut self, command: &MoveMessages) {
         let known = self.row.move_progress.map_or(0, |progress| progress.task);
-        if task > known {
+        if command.task > known {
             self.row.move_progress = Some(MoveProgress {
-                task,
+                task: command.task,
                 left: self.row.visible,
                 ..MoveProgress::default()
             });
+        }
+        if let Some(progress) = &mut self.row.move_progress
+            && progress.task == command.task
+            && progress.end_seq == 0
+            && !command.destinations.is_empty()
+        {
+            progress.end_seq = self.row.next_seq;
         }
     }
 
@@ -35,18 +42,23 @@ impl Partition {
     /// message contains the name of its source queue, which the caller needs in order to find a
     /// route. The source queue's ID would not be enough, because the queue may have been deleted
     /// and recreated with the same name but a different ID.
+    ///
+    /// If a message's destination cannot take it, the messages for other destinations
+    /// [overtake](super::overtaking) it.
     pub(crate) fn move_out<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         command: &MoveMessages,
+        destinations: &mut Destinations,
     ) -> Result<(), StoreError> {
-        for _ in 0..command.count {
+        for moved in 0..command.count {
             let progress = self.row.move_progress.filter(|it| it.task == command.task);
             let Some(mut progress) = progress.filter(|progress| progress.left > 0) else {
                 return Ok(());
             };
             let targets = command.routes.iter().flat_map(|route| &route.target);
-            if step.is_outbox_full(targets) || !step.has_move_budget() {
+            let is_full = command.destinations.is_empty() && step.is_outbox_full(targets);
+            if is_full || !step.has_move_budget() {
                 return Ok(());
             }
             let Some(candidate) = self.choose_one(step)? else {
@@ -59,22 +71,45 @@ impl Partition {
             };
             let origin = origin_of(&candidate);
             let Some(target) = route_of(origin, &command.routes) else {
-                if step.wants_bodies {
-                    let stored = self.read_message(step, candidate.lane, candidate.seq)?;
-                    step.messages.extend(stored);
-                }
-                self.put_back(step, &candidate)?;
-                progress.unrouted = Some(Unrouted { origin });
-                self.row.move_progress = Some(progress);
-                return Ok(());
+                self.report_unrouted(step, &candidate)?;
+                return self.put_back(step, &candidate);
             };
-            self.move_to_outbox(step, &candidate, target, command.task)?;
-            progress.left -= 1;
-            progress.in_transfer += 1;
             progress.unrouted = None;
             self.row.move_progress = Some(progress);
+            if !destinations.take_space(step, target) {
+                destinations.blocked_queue = target.queue;
+                self.put_back(step, &candidate)?;
+                return self.overtake(step, command, command.count - moved, destinations);
+            }
+            self.move_to_outbox(step, &candidate, target, command.task)?;
+            self.count_move();
         }
         Ok(())
+    }
+
+    /// Records that a message matches none of the routes, and returns it to the caller.
+    pub(super) fn report_unrouted<T: Txn>(
+        &mut self,
+        step: &mut Step<'_, T>,
+        candidate: &Candidate,
+    ) -> Result<(), StoreError> {
+        if step.wants_bodies {
+            let stored = self.read_message(step, candidate.lane, candidate.seq)?;
+            step.messages.extend(stored);
+        }
+        if let Some(progress) = &mut self.row.move_progress {
+            let origin = origin_of(candidate);
+            progress.unrouted = Some(Unrouted { origin });
+        }
+        Ok(())
+    }
+
+    /// Records that the task has added a message to the outbox.
+    pub(super) fn count_move(&mut self) {
+        if let Some(progress) = &mut self.row.move_progress {
+            progress.left -= 1;
+            progress.in_transfer += 1;
+        }
     }
 
     /// Updates the progress of a task after a moved message was accepted or rejected by its
@@ -195,12 +230,12 @@ impl Partition {
 
 /// Returns the ID of the queue that a message was transferred from, or 0 if the message was sent
 /// directly to this queue.
-fn origin_of(candidate: &Candidate) -> u64 {
+pub(super) fn origin_of(candidate: &Candidate) -> u64 {
     let source = candidate.delivery.as_ref().and_then(|row| row.source);
     source.map_or(0, |source| source.queue)
 }
 
-fn route_of(origin: u64, routes: &[MoveRoute]) -> Option<&TransferTarget> {
+pub(super) fn route_of(origin: u64, routes: &[MoveRoute]) -> Option<&TransferTarget> {
     let fits = |route: &&MoveRoute| route.origin == 0 || route.origin == origin;
     routes.iter().find(fits)?.target.as_ref()
 }

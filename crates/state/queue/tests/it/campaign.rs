@@ -142,3 +142,15 @@ fn actions_on_selected_messages_lose_nothing_with_a_small_step_budget() {
     let profile = Profile::with_actions;
     play_all(Campaign { profile, ..TIGHT }, size(5, 100) as u64);
 }
+
+#[test]
+fn overtaking_matches_the_reference_model() {
+    let profile = Profile::with_overtaking;
+    play_all(
+        Campaign {
+            profile,
+            ..UNBOUNDED
+        },
+        size(10, 600) as u64,
+    );
+}

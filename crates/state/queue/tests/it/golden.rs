@@ -3,10 +3,12 @@
 //! Do not change the expected bytes, because that would break compatibility with every existing log
 //! and store. The tests give each field a different value.
 
+mod confirmations;
 mod controls;
 mod entry;
 mod names;
 mod outcome;
+mod overtaking;
 mod row;
 mod run;
 mod selected;

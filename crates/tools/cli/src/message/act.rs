@@ -110,25 +110,12 @@ impl Action {
             .iter()
             .map(|it| outcome(&it.id, MessageOutcome::Retry));
         let mut results = Vec::from_iter(unknown);
-        let mut progress = Progress::new("Processed");
-        let size = self.rate.map_or(POSITIONS_MAX, usize::from);
-        let size = size.clamp(1, POSITIONS_MAX);
-        let batches = messages.chunks(size).zip(results.chunks_mut(size));
-        let mut due = Instant::now();
-        for (index, (batch, results)) in batches.enumerate() {
-            progress.set((index * size) as u64, Some(messages.len() as u64));
-            if let Some(rate) = self.rate {
-                std::thread::sleep(due.saturating_duration_since(Instant::now()));
-                due = Instant::now() + Duration::from_secs(size as u64) / u32::from(rate.max(1));
+        match self.submit_all(admin, messages, &mut results) {
+            Ok(()) => {}
+            Err(failure) if results.iter().all(Outcome::is_untouched) => {
+                return Err(admin.explain_older_node(failure));
             }
-            match self.submit(admin, batch, results) {
-                Ok(()) => continue,
-                Err(failure) if index == 0 && results.iter().all(Outcome::is_untouched) => {
-                    return Err(admin.explain_older_node(failure));
-                }
-                Err(failure) => error = Some(failure.to_string()),
-            }
-            break;
+            Err(failure) => error = Some(failure.to_string()),
         }
         results.extend(selection.missing.iter().map(|id| Outcome {
             reason: Some("The queue has no message with this ID.".to_owned()),
@@ -137,51 +124,80 @@ impl Action {
         Ok(Outcomes { results, error })
     }
 
-    /// Submits a batch until every message in `results` has a final outcome.
+    /// Submits the messages until each has a final outcome, or until none has finished for a while.
+    /// Those that must wait are retried after all others, which may have a different destination.
+    fn submit_all(
+        &self,
+        admin: &AdminClient,
+        messages: &[Selected],
+        results: &mut [Outcome],
+    ) -> Result<(), RequestError> {
+        let size = self.rate.map_or(POSITIONS_MAX, usize::from);
+        let (mut progress, mut finished) = (Progress::new("Processed"), 0);
+        let (mut pending, mut backoff) = (Vec::from_iter(0..messages.len()), Backoff::new());
+        let (mut due, mut has_explained) = (Instant::now(), false);
+        loop {
+            for batch in pending.chunks(size.clamp(1, POSITIONS_MAX)) {
+                progress.set(finished, Some(messages.len() as u64));
+                std::thread::sleep(due.saturating_duration_since(Instant::now()));
+                due = Instant::now();
+                self.submit(admin, messages, batch, results)?;
+                let outcomes = batch.iter().map(|it| results[*it].outcome);
+                let count = outcomes.filter(|it| !may_be_retried(*it)).count() as u64;
+                if count > 0 {
+                    (finished, backoff) = (finished + count, Backoff::new());
+                }
+                if let Some(rate) = self.rate {
+                    due += Duration::from_secs(count) / u32::from(rate.max(1));
+                }
+            }
+            pending = still_pending(results);
+            let Some(first) = pending.first() else {
+                return Ok(());
+            };
+            let reason = line(results[*first].reason.as_deref().unwrap_or_default());
+            if !std::mem::replace(&mut has_explained, true) {
+                complain(format!("Retrying: {reason}"));
+            }
+            if !backoff.wait() {
+                return Err(RequestError::Other(format!("stopped retrying: {reason}")));
+            }
+        }
+    }
+
+    /// Submits the messages whose indexes are in `batch` until the node responds.
     fn submit(
         &self,
         admin: &AdminClient,
-        batch: &[Selected],
+        messages: &[Selected],
+        batch: &[usize],
         results: &mut [Outcome],
     ) -> Result<(), RequestError> {
         let path = self.queue.path(&format!("/messages/{}", self.verb.name()));
-        let (mut pending, mut backoff) = (Vec::from_iter(0..batch.len()), Backoff::new());
-        let mut has_explained = false;
+        let positions = batch.iter().map(|it| messages[*it].position.clone());
+        let request = MessageSelection {
+            positions: positions.collect(),
+            include_in_flight: self.include_in_flight,
+            destination: self.destination.as_ref().map(Resource::arn),
+        };
+        let mut backoff = Backoff::new();
         loop {
-            let request = MessageSelection {
-                positions: pending
-                    .iter()
-                    .map(|it| batch[*it].position.clone())
-                    .collect(),
-                include_in_flight: self.include_in_flight,
-                destination: self.destination.as_ref().map(Resource::arn),
-            };
-            let failure = match admin.post::<MessageResults>(&path, &request, TIMEOUT) {
+            let error = match admin.post::<MessageResults>(&path, &request, TIMEOUT) {
                 Ok(response) => {
-                    for (index, result) in pending.iter().zip(response.results) {
+                    for (index, result) in batch.iter().zip(response.results) {
                         results[*index].update(self.verb, result.outcome, result.reason);
                     }
-                    pending = still_pending(results);
-                    let Some(first) = pending.first() else {
-                        return Ok(());
-                    };
-                    let reason = line(results[*first].reason.as_deref().unwrap_or_default());
-                    if !std::mem::replace(&mut has_explained, true) {
-                        complain(format!("Retrying: {reason}"));
-                    }
-                    RequestError::Other(format!("stopped retrying: {reason}"))
+                    return Ok(());
                 }
-                Err(error) if error.is_transient() => {
-                    for index in &pending {
-                        results[*index].outcome = MessageOutcome::Retry;
-                        results[*index].reason = Some(format!("The outcome is unknown: {error}."));
-                    }
-                    error
-                }
+                Err(error) if error.is_transient() => error,
                 Err(error) => return Err(error),
             };
+            for index in batch {
+                results[*index].outcome = MessageOutcome::Retry;
+                results[*index].reason = Some(format!("The outcome is unknown: {error}."));
+            }
             if !backoff.wait() {
-                return Err(failure);
+                return Err(error);
             }
         }
     }
@@ -205,11 +221,19 @@ impl Outcome {
 
 /// Returns the indexes to submit again. A FIFO message may only be waiting for one that is retried.
 fn still_pending(results: &[Outcome]) -> Vec<usize> {
-    let has = |index: &usize, outcome| results[*index].outcome == outcome;
-    let first = (0..results.len()).find(|it| has(it, MessageOutcome::Retry));
+    let first = results
+        .iter()
+        .position(|it| it.outcome == MessageOutcome::Retry);
     let rest = first.unwrap_or(results.len())..results.len();
-    rest.filter(|it| has(it, MessageOutcome::Retry) || has(it, MessageOutcome::NotFirstInGroup))
+    rest.filter(|it| may_be_retried(results[*it].outcome))
         .collect()
+}
+
+fn may_be_retried(outcome: MessageOutcome) -> bool {
+    matches!(
+        outcome,
+        MessageOutcome::Retry | MessageOutcome::NotFirstInGroup
+    )
 }
 
 #[cfg(test)]

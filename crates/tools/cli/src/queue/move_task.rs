@@ -17,7 +17,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The time without progress after which the command explains what a task may be waiting for.
 const STALL: Duration = Duration::from_secs(5);
 const STALLED: &str = "No messages are moving. A redrive waits while a destination is at its \
-    max-messages or its storage quota, or is unavailable. `squorum status` reports such problems.";
+    max-messages or its storage quota, or is unavailable. `squorum queue show` gives the reason.";
 /// The number of tasks that a queue remembers.
 const TASKS_MAX: usize = 10;
 

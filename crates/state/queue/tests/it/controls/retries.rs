@@ -126,6 +126,7 @@ fn a_pause_does_not_stop_a_move_task() {
                 origin: 0,
                 target: target(2, 1),
             }],
+            destinations: Vec::new(),
         }));
         assert!(matches!(moved, Kind::Progress(it) if it.in_transfer == 3));
     }

@@ -17,6 +17,8 @@ pub(crate) struct Profile {
     pub(super) deduplication_ids: u64,
     /// Whether the run includes transfers to and from other shards.
     pub(crate) transfers: bool,
+    /// Whether dead letters have several sources, and move commands limit each destination.
+    pub(super) overtaking: bool,
     /// Whether gateways restart. A restarted gateway abandons its session, so the shard eventually
     /// reaches its session limit and has to evict one.
     pub(super) gateways_restart: bool,
@@ -45,6 +47,18 @@ impl Profile {
         profile
     }
 
+    /// Returns a random profile that consists mostly of transfers and move tasks.
+    pub(crate) fn with_overtaking(seed: u64) -> Profile {
+        let mut profile = Profile::random(seed);
+        (profile.transfers, profile.overtaking) = (true, true);
+        profile.queues = profile.queues.min(2);
+        let weights = &mut profile.weights;
+        (weights.send, weights.transfer) = (seed % 3, 100);
+        // The model does not describe receives at the feature level that overtaking needs.
+        weights.receive = 0;
+        profile
+    }
+
     pub(crate) fn random(seed: u64) -> Profile {
         let random = &mut Random::new(seed ^ 0x70726f66);
         fn pick<T: Copy>(random: &mut Random, choices: &[T]) -> T {
@@ -69,6 +83,7 @@ impl Profile {
             tenants: pick(random, &[0, 1, 2, 5, 30]),
             deduplication_ids: pick(random, &[4, 40, 100_000]),
             transfers: false,
+            overtaking: false,
             gateways_restart: false,
             weights: Weights {
                 send: pick(random, &[15, 30, 60]),

@@ -1,7 +1,10 @@
 //! Generates incoming transfers and acknowledgements from other shards.
 
+use std::collections::BTreeSet;
+
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
+use squorum_types::Random;
 
 use super::Generator;
 use super::plan::target;
@@ -48,7 +51,12 @@ impl Generator {
             receive_count: 1 + random.below(5),
             first_received_at_ms: clock_ms.saturating_sub(age_ms),
             source: Some(proto::Partition {
-                queue: 77,
+                queue: 77
+                    + self
+                        .profile
+                        .overtaking
+                        .then(|| random.below(3))
+                        .unwrap_or(0),
                 index: 0,
             }),
             dead_letter_source: "arn-of-77".to_owned(),
@@ -66,12 +74,18 @@ impl Generator {
 
     /// Generates a move command for a new, running or finished task.
     pub(super) fn move_messages(&mut self) -> Operation {
+        if self.profile.overtaking && !self.model.has_overtaking() && self.random.once_in(3) {
+            return Operation::RaiseFeatureLevel(proto::RaiseFeatureLevel { level: 18 });
+        }
         let partition = self.any_partition();
         let random = &mut self.random;
         if random.once_in(6) {
             self.tasks_made += 1;
         }
         let task = (self.tasks_made + 1).saturating_sub(random.below(3)).max(1);
+        if self.profile.overtaking && !random.once_in(8) {
+            return Operation::MoveMessages(limited_move(task, partition, random));
+        }
         let routes = [0, 77, 78].into_iter().filter(|_| random.once_in(2));
         let routes: Vec<u64> = routes.collect();
         let routes = routes.into_iter().map(|origin| proto::MoveRoute {
@@ -83,6 +97,7 @@ impl Generator {
             partition: Some(partition),
             routes: routes.collect(),
             count: self.random.below(6) as u32,
+            destinations: Vec::new(),
         })
     }
 
@@ -105,5 +120,34 @@ impl Generator {
             gone: gone.collect(),
             below,
         })
+    }
+}
+
+/// Generates a move command whose destinations have little space, and arbitrary search positions.
+fn limited_move(
+    task: u64,
+    partition: proto::Partition,
+    random: &mut Random,
+) -> proto::MoveMessages {
+    let mut routes = Vec::new();
+    for origin in [77, 78, 79, 0] {
+        if random.once_in(10) == (origin == 0) {
+            let target = Some(target(random));
+            routes.push(proto::MoveRoute { origin, target });
+        }
+    }
+    let queues = BTreeSet::from_iter(routes.iter().flat_map(|it| &it.target).map(|it| it.queue));
+    let destinations = queues.into_iter().map(|queue| proto::MoveDestination {
+        queue,
+        space: random.below(5).saturating_sub(1) as u32,
+        next_seq: random.below(2) * random.below(100),
+        has_skipped: random.once_in(3),
+    });
+    proto::MoveMessages {
+        task,
+        partition: Some(partition),
+        destinations: destinations.collect(),
+        count: random.below(8) as u32,
+        routes,
     }
 }
