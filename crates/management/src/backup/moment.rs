@@ -110,13 +110,13 @@ impl Backups {
                 .pause_and_resume(snapshot, &leaders, &shards.empty, pause_max)
                 .await?;
             self.check_shards_unchanged(&shards).await?;
-            moment.messages = self
-                .monitor
-                .backlogs()
-                .await
-                .values()
-                .map(|it| it.total())
-                .sum();
+            let (backlogs, uncounted) = self.monitor.backlogs().await;
+            if let Some(group) = uncounted.first().copied().map(GroupId::for_shard) {
+                return Err(BackupError::Unavailable(format!(
+                    "no replica of {group} responded"
+                )));
+            }
+            moment.messages = backlogs.values().map(|it| it.total()).sum();
             Ok(moment)
         };
         let captured = captured.await;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::Monitor;
 use super::QueueMessages;
 use squorum_proto::gateway::ReplicaTopic;
-use squorum_types::QueueId;
+use squorum_types::{QueueId, ShardId};
 
 use super::survey::Survey;
 use squorum_node::operations::replica_reads::reports::all_backlogs;
@@ -16,10 +16,12 @@ use squorum_node::shards::Replica;
 pub type Backlogs = BTreeMap<QueueId, QueueMessages>;
 
 impl Monitor {
-    /// Returns the message counts of all queues.
-    pub async fn backlogs(&self) -> Backlogs {
+    /// Returns the message counts of all queues, and the shards that are missing from them because
+    /// none of their replicas responded.
+    pub async fn backlogs(&self) -> (Backlogs, Vec<ShardId>) {
         let reports = self.gateway.read_all_shards(ReplicaTopic::Overview).await;
-        Survey::new(&reports, Vec::new()).messages
+        let survey = Survey::new(&reports, self.open_shards());
+        (survey.messages, survey.uncounted)
     }
 
     /// Returns the message counts of all queues without waiting. If this node lacks some shards,

@@ -41,8 +41,8 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use squorum_meta::read;
 use squorum_proto::gateway::ReplicaTopic;
-use squorum_types::QueueId;
 use squorum_types::service::ServiceError;
+use squorum_types::{QueueId, ShardId};
 use tokio::sync::OwnedMutexGuard;
 use tokio::time::Instant;
 
@@ -179,17 +179,22 @@ impl Monitor {
             responses,
             self.gateway.read_all_shards(ReplicaTopic::Overview)
         );
-        let open_shards = self
-            .gateway
-            .all_shards()
-            .filter(|it| self.gateway.is_shard_open(*it))
-            .collect();
-        let survey = blocking(move || Ok(Survey::new(&reports, open_shards))).await?;
+        let open_shards = self.open_shards();
+        let survey = blocking(move || Ok((Survey::new(&reports, open_shards), reports)));
+        let (survey, reports) = survey.await?;
+        collector.last_known.update(reports);
         collector.inspections.update(&self.gateway, &survey).await?;
         let collect = move |collector: &mut Collector, gateway: &Gateway| {
             collector.collect(gateway, started_at, responses, survey, freshness)
         };
         self.publish_overview(collector, collect).await
+    }
+
+    fn open_shards(&self) -> Vec<ShardId> {
+        let shards = self.gateway.all_shards();
+        shards
+            .filter(|it| self.gateway.is_shard_open(*it))
+            .collect()
     }
 
     async fn publish_overview(

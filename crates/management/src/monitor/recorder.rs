@@ -1,5 +1,6 @@
 //! Records the history, and copies it from another member after a restart.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -68,10 +69,15 @@ impl Monitor {
         let monitor = Arc::clone(self);
         let recorded = tokio::task::spawn_blocking(move || {
             let flows = collector.members.take_flows();
-            monitor
-                .history
-                .lock()
-                .record(overview.at, &overview.queues, &flows);
+            let mut queues = Cow::from(&overview.queues);
+            if !overview.uncounted_shards.is_empty() {
+                let mut counts = (*overview.backlogs).clone();
+                (collector.last_known).add_to(&mut counts, &overview.uncounted_shards);
+                for queue in queues.to_mut() {
+                    queue.messages = counts.remove(&queue.queue.id).unwrap_or_default();
+                }
+            }
+            monitor.history.lock().record(overview.at, &queues, &flows);
         });
         recorded.await.map_err(|error| internal(&error.to_string()))
     }

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use squorum_proto::gateway::Backlog;
 use squorum_types::{QueueId, ShardId};
 
-use super::{Expiry, QueueMessages, wire};
+use super::{Backlogs, Expiry, QueueMessages, wire};
 use squorum_node::operations::replica_reads::Reports;
 
 #[derive(Debug, Default)]
@@ -55,11 +56,36 @@ impl Survey {
     }
 }
 
+/// The most recent message counts of each shard.
+///
+/// An overview names the shards that it omits, but a sample of the history cannot. It uses these
+/// counts instead, so that a lost shard does not look like a backlog that was consumed.
+#[derive(Debug, Default)]
+pub(super) struct LastKnown(BTreeMap<ShardId, Vec<Backlog>>);
+
+impl LastKnown {
+    pub(super) fn update(&mut self, reports: Reports) {
+        let reports = reports.into_iter();
+        self.0
+            .extend(reports.map(|(shard, it)| (shard, it.backlogs)));
+    }
+
+    /// Adds the last known counts of `shards` to those of the other shards.
+    pub(super) fn add_to(&self, counts: &mut Backlogs, shards: &[ShardId]) {
+        for backlog in shards.iter().filter_map(|it| self.0.get(it)).flatten() {
+            counts
+                .entry(QueueId(backlog.queue))
+                .or_default()
+                .add(backlog);
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use std::time::Duration;
 
-    use squorum_proto::gateway::{Backlog, ReplicaReport};
+    use squorum_proto::gateway::ReplicaReport;
 
     use super::*;
 
@@ -89,5 +115,17 @@ mod tests {
         assert_eq!(survey.messages[&QueueId(7)], expected);
         assert_eq!(Vec::from_iter(survey.shards_of(QueueId(7))), [ShardId(0)]);
         assert_eq!(survey.uncounted, [ShardId(1)]);
+
+        let (mut last_known, mut counts) = (LastKnown::default(), survey.messages);
+        last_known.update(
+            [
+                (ShardId(0), report(1, 0, 0)),
+                (ShardId(1), report(30, 0, 0)),
+            ]
+            .into(),
+        );
+        last_known.update([(ShardId(0), report(2, 0, 0))].into());
+        last_known.add_to(&mut counts, &survey.uncounted);
+        assert_eq!(counts[&QueueId(7)].visible, 32);
     }
 }

@@ -11,7 +11,7 @@ use super::observation::{
 };
 use squorum_node::disk_budget::Budget;
 use squorum_node::operations::replica_reads::reports::backlog;
-use squorum_node::shards::{Replica, Shards};
+use squorum_node::shards::Replica;
 
 impl Observer {
     /// Returns a snapshot of this node's metrics.
@@ -49,7 +49,7 @@ impl Observer {
             checkpoints: gateway.activity.metrics.checkpoints.read(),
             commands: gateway.activity.metrics.commands(),
             admission: gateway.activity.metrics.admission(),
-            messages: message_totals(&gateway.groups.shards),
+            messages: self.message_totals(),
             discards,
             encryption: self.observe_encryption(),
             scrub: gateway.scrub_report(0),
@@ -117,22 +117,34 @@ impl Observer {
     }
 }
 
-fn message_totals(shards: &Shards) -> MessageTotals {
-    let led = shards.replicas().into_iter().filter(|shard| leads(shard));
-    let mut totals = MessageTotals::default();
-    for shard in led {
-        let readiness = shard.readiness.totals();
-        totals.in_transfer += *shard.transfers.borrow();
-        let all_queues = backlog(QueueId(0), &readiness, shard.log_clock.now());
-        totals.queued.add(&all_queues);
-        totals.partitions += readiness.partitions;
-        totals.noisy_tenants += readiness.noisy_tenants;
+impl Observer {
+    fn message_totals(&self) -> MessageTotals {
+        let replicas = self.gateway.groups.shards.replicas().into_iter();
+        let mut totals = MessageTotals::default();
+        for shard in replicas.filter(|shard| self.counts_messages_of(shard)) {
+            let readiness = shard.readiness.totals();
+            totals.in_transfer += *shard.transfers.borrow();
+            let all_queues = backlog(QueueId(0), &readiness, shard.log_clock.now());
+            totals.queued.add(&all_queues);
+            totals.partitions += readiness.partitions;
+            totals.noisy_tenants += readiness.noisy_tenants;
+        }
+        totals
     }
-    totals
-}
 
-pub(super) fn leads(shard: &Replica) -> bool {
-    shard.group.leadership().leader == Some(shard.group.node())
+    /// Returns `true` if this node is the one that exports the message counts of a shard. That is
+    /// its leader or, while it has no majority, its first surviving replica.
+    pub(super) fn counts_messages_of(&self, shard: &Replica) -> bool {
+        let view = &self.gateway.cluster.view;
+        // A node that is cut off cannot tell whether the others have elected a leader.
+        if view.is_group_available(shard.group.id()) || view.is_cut_off() {
+            return shard.group.leadership().leader == Some(view.node());
+        }
+        let membership = self.gateway.cluster.membership.get();
+        let placed = membership.placement.group(shard.group.id());
+        let first = placed.and_then(|it| it.replicas.iter().find(|node| view.is_alive(**node)));
+        first == Some(&view.node())
+    }
 }
 
 /// Returns the replication lag of the group's other replicas. The list is empty unless this node is

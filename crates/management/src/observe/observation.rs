@@ -70,7 +70,7 @@ pub struct QueuesByName {
 #[derive(Clone, Debug)]
 pub struct NamedQueue {
     pub key: QueueKey,
-    /// Message counts for the queue, including only the partitions that this node leads.
+    /// Message counts for the queue, including only the partitions that this node counts.
     pub messages: QueueMessages,
     /// Whether this queue is the dead-letter queue of another queue.
     pub is_dead_letter_queue: bool,

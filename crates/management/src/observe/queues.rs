@@ -8,7 +8,6 @@ use squorum_meta::QueueKey;
 use squorum_types::QueueId;
 use squorum_types::service::Page;
 
-use super::collect::leads;
 use super::observation::{NamedQueue, QueuesByName};
 use crate::monitor::QueueMessages;
 
@@ -19,7 +18,9 @@ const TOP_QUEUES: usize = 200;
 impl Observer {
     pub(super) fn queues_by_name(&self) -> QueuesByName {
         let counters = self.gateway.activity.traffic.counters();
-        let led = self.monitor.local_backlogs(leads);
+        let led = self
+            .monitor
+            .local_backlogs(|it| self.counts_messages_of(it));
         let mut named = BTreeMap::new();
         // Rank the queues using all of their partitions, not just the ones that this node leads.
         // That way every member selects the same queues, and their metrics can be summed across

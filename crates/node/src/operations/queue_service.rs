@@ -65,6 +65,14 @@ impl Queues for Gateway {
         self.delete_queue(caller, queue).await
     }
 
+    async fn current_queue(
+        &self,
+        _caller: &Caller,
+        queue: &Authorized<Arc<QueueInfo>>,
+    ) -> Result<Arc<QueueInfo>, ServiceError> {
+        self.current_queue(queue.id).await
+    }
+
     async fn describe_queue(
         &self,
         _caller: &Caller,

@@ -240,24 +240,25 @@ impl Gateway {
         }
     }
 
-    /// Returns the attributes and message counts of a queue. The attributes reflect every change
-    /// that was acknowledged before the call.
+    /// Returns the attributes of a queue. They reflect every change that was acknowledged before the
+    /// call.
+    pub(crate) async fn current_queue(&self, id: QueueId) -> Result<Arc<QueueInfo>, ServiceError> {
+        self.groups.meta.confirm().await?;
+        let current = self.groups.meta.queue(id)?;
+        current.ok_or(ServiceError::QueueDoesNotExist)
+    }
+
+    /// Returns the current attributes and the exact message counts of a queue.
+    ///
+    /// Every partition must be counted by its leader. Clients conclude from these counts that a
+    /// queue is empty, and a replica that has outlived its majority may lack the latest messages.
     pub(crate) async fn describe_queue(
         &self,
         queue: &Arc<QueueInfo>,
     ) -> Result<QueueDescription, ServiceError> {
-        self.groups.meta.confirm().await?;
-        let current = self.groups.meta.queue(queue.id)?;
-        let queue = current.ok_or(ServiceError::QueueDoesNotExist)?;
+        let queue = self.current_queue(queue.id).await?;
         let deadline = self.request_deadline();
-        // The counts of a FIFO queue are exact, so they need every partition.
-        let partitions = match queue.attributes.is_fifo() {
-            true => routing::partitions(&queue).collect(),
-            false => self.available_partitions(&queue),
-        };
-        let counts = partitions
-            .into_iter()
-            .map(|partition| self.count(partition, deadline));
+        let counts = routing::partitions(&queue).map(|partition| self.count(partition, deadline));
         let mut counters = QueueCounters::default();
         for counts in try_join_all(counts).await? {
             counters.visible += counts.visible;
@@ -317,11 +318,8 @@ impl Gateway {
             region,
             name,
         };
-        let meta = &self.groups.meta;
-        let found = meta.find(&key).await?;
-        meta.confirm().await?;
-        let current = meta.queue(found.id)?;
-        current.ok_or(ServiceError::QueueDoesNotExist)
+        let found = self.groups.meta.find(&key).await?;
+        self.current_queue(found.id).await
     }
 
     /// Checks whether another attempt of this request has already been applied, and returns its

@@ -67,6 +67,8 @@ pub(crate) enum QueueError {
         action: &'static str,
         error: CallError,
     },
+    #[error("the {0} did not report how many messages the queue has")]
+    Uncounted(Side),
     #[error("the target did not accept a message: {}", line(.0))]
     NotAccepted(String),
     #[error("the target reported a different checksum for message {}", line(.0))]

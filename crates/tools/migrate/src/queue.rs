@@ -24,6 +24,18 @@ pub(crate) struct Counts {
 }
 
 impl Counts {
+    /// Returns `None` unless the attributes say how many messages there are. Some emulators omit the
+    /// counters of states that they do not have.
+    fn parse(attributes: &Value) -> Option<Counts> {
+        let count = |value: &Value| value.as_u64().or_else(|| value.as_str()?.parse().ok());
+        let optional = |name: &str| attributes.get(name).map_or(Some(0), count);
+        Some(Counts {
+            visible: count(&attributes["ApproximateNumberOfMessages"])?,
+            in_flight: optional("ApproximateNumberOfMessagesNotVisible")?,
+            delayed: optional("ApproximateNumberOfMessagesDelayed")?,
+        })
+    }
+
     pub(crate) fn total(self) -> u64 {
         let hidden = self.in_flight.saturating_add(self.delayed);
         self.visible.saturating_add(hidden)
@@ -97,16 +109,7 @@ impl Queue {
     }
 
     pub(crate) async fn counts(&self) -> Result<Counts, QueueError> {
-        let attributes = self.attributes().await?;
-        let count = |name: &str| {
-            let text = attributes[name].as_str().and_then(|it| it.parse().ok());
-            text.or(attributes[name].as_u64()).unwrap_or(0)
-        };
-        Ok(Counts {
-            visible: count("ApproximateNumberOfMessages"),
-            in_flight: count("ApproximateNumberOfMessagesNotVisible"),
-            delayed: count("ApproximateNumberOfMessagesDelayed"),
-        })
+        Counts::parse(&self.attributes().await?).ok_or(QueueError::Uncounted(self.side))
     }
 
     pub(crate) async fn receive(
@@ -149,5 +152,23 @@ impl Queue {
         let entry = |(id, it): (usize, &Message)| json!({"Id": id.to_string(), "ReceiptHandle": it.receipt_handle});
         let input = json!({"Entries": Value::from_iter(batch.iter().enumerate().map(entry))});
         self.call("DeleteMessageBatch", input).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_queue_without_readable_counters_is_not_empty() {
+        let total = |attributes| Counts::parse(&attributes).map(Counts::total);
+        let (visible, delayed) = (
+            "ApproximateNumberOfMessages",
+            "ApproximateNumberOfMessagesDelayed",
+        );
+        assert_eq!(total(json!({visible: "2", delayed: 3})), Some(5));
+        assert_eq!(total(json!({visible: "0", delayed: "-1"})), None);
+        assert_eq!(total(json!({delayed: "0"})), None);
+        assert_eq!(total(Value::Null), None);
     }
 }

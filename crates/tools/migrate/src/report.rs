@@ -191,8 +191,14 @@ impl Report {
                 "Moved {moved}. These queues are empty at the source, so FIFO producers can now switch."
             )
         } else {
+            // The counters of a failed queue may be out of date.
+            let has_failed = self.queues.iter().any(|it| it.state == State::Failed);
+            let rest = match has_failed && self.queues.iter().all(|it| it.remaining.total() == 0) {
+                true => "may still have messages".to_owned(),
+                false => format!("still has {remaining}"),
+            };
             format!(
-                "Incomplete: moved {moved}, and the source still has {remaining}. Run the command again to continue."
+                "Incomplete: moved {moved}, and the source {rest}. Run the command again to continue."
             )
         }
     }

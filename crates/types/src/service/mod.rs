@@ -104,7 +104,15 @@ pub trait Queues: Send + Sync + 'static {
         queue: &Authorized<Arc<QueueInfo>>,
     ) -> Result<(), ServiceError>;
 
-    /// Returns the queue's current attributes and exact message counts.
+    /// Returns the queue's current attributes. This works even if its shards are unavailable.
+    async fn current_queue(
+        &self,
+        caller: &Caller,
+        queue: &Authorized<Arc<QueueInfo>>,
+    ) -> Result<Arc<QueueInfo>, ServiceError>;
+
+    /// Returns the queue's current attributes and exact message counts. Fails if one of its
+    /// partitions cannot be counted.
     async fn describe_queue(
         &self,
         caller: &Caller,

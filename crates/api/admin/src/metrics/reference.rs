@@ -47,7 +47,8 @@ const SECTIONS: &[(&str, &str, &str)] = &[
     ("squorum_scrub_completed_at_seconds", "Damaged data", ""),
     ("squorum_messages", "Messages and commands",
         "Each node counts only the partitions that it leads, so sum `squorum_messages` \
-         over all nodes to get the cluster total. The age of the oldest message omits the \
+         over all nodes to get the cluster total. While a shard has no majority, one of its \
+         surviving replicas counts it instead. The age of the oldest message omits the \
          partitions that have not been modified since the node started."),
     ("squorum_encryption_pending", "Encryption at rest", ""),
     ("squorum_queue_messages", "Queues",

@@ -10,13 +10,16 @@ use squorum_management::QueueMessages;
 use squorum_proto::push::JobReport;
 use squorum_topics::{SubscriptionArn, Topics, delivery_queue};
 use squorum_types::service::ServiceError;
-use squorum_types::{NodeId, QueueArn, QueueId, Timestamp};
+use squorum_types::{NodeId, QueueArn, QueueId, ShardId, Timestamp};
 
 #[derive(Debug, Default)]
 pub(super) struct Deliveries {
     /// Each job and its runner, keyed by the job's ID.
     jobs: BTreeMap<String, (NodeId, JobReport)>,
     messages: BTreeMap<QueueId, QueueMessages>,
+    /// The shards that are missing from `messages`.
+    uncounted: Vec<ShardId>,
+    initial_shard_count: u16,
     now: Timestamp,
 }
 
@@ -24,9 +27,12 @@ impl Deliveries {
     /// Asks every member for its jobs whose IDs start with `prefix`.
     pub(super) async fn collect(node: &ManagedNode, prefix: &str) -> Deliveries {
         let jobs = node.inspector.jobs(prefix).await.into_iter();
+        let (messages, uncounted) = node.monitor.backlogs().await;
         Deliveries {
             jobs: jobs.map(|job| (job.1.id.clone(), job)).collect(),
-            messages: node.monitor.backlogs().await,
+            messages,
+            uncounted,
+            initial_shard_count: node.gateway().cluster.shard_count,
             now: node.gateway().groups.meta.wall(),
         }
     }
@@ -56,6 +62,15 @@ impl Deliveries {
             Err(ServiceError::QueueDoesNotExist) => None,
             found => Some(found?),
         };
+        let is_uncounted = queue.as_ref().is_some_and(|queue| {
+            let mut partitions = queue.partitions(self.initial_shard_count);
+            partitions.any(|it| self.uncounted.contains(&it.shard))
+        });
+        if is_uncounted {
+            return Err(ServiceError::Unavailable {
+                reason: "the waiting messages cannot be counted, because no replica of their shard responded",
+            });
+        }
         let messages = queue
             .as_ref()
             .and_then(|it| self.messages.get(&it.id).copied());

@@ -267,6 +267,15 @@ impl Queues for Fake {
         removed.map(|_| ()).ok_or(ServiceError::QueueDoesNotExist)
     }
 
+    async fn current_queue(
+        &self,
+        caller: &Caller,
+        queue: &Authorized<Arc<QueueInfo>>,
+    ) -> Result<Arc<QueueInfo>, ServiceError> {
+        let mut state = self.begin(caller)?;
+        Ok(Arc::clone(&state.queue(queue)?.info))
+    }
+
     async fn describe_queue(
         &self,
         caller: &Caller,

@@ -41,9 +41,13 @@ struct Tags {
     tags: Pairs,
 }
 
-/// Returns all attributes of a queue.
-pub(crate) fn fetch(connection: &Connection, queue: &Resource) -> Result<Pairs, RequestError> {
-    let input = json!({"AttributeNames": ["All"]});
+/// Returns one attribute of a queue, or all of them if `name` is `All`.
+pub(crate) fn fetch(
+    connection: &Connection,
+    queue: &Resource,
+    name: &str,
+) -> Result<Pairs, RequestError> {
+    let input = json!({"AttributeNames": [name]});
     let result: Attributes = connection.on_queue(queue, "GetQueueAttributes", input)?;
     Ok(result.attributes)
 }
@@ -54,7 +58,9 @@ pub(crate) fn document(
     queue: &Resource,
     name: &str,
 ) -> Result<Value, RequestError> {
-    let text = fetch(connection, queue)?.remove(name).unwrap_or_default();
+    let text = fetch(connection, queue, name)?
+        .remove(name)
+        .unwrap_or_default();
     let document = serde_json::from_str(&text).ok().filter(Value::is_object);
     Ok(document.unwrap_or_default())
 }
@@ -82,7 +88,7 @@ pub(super) fn show(
     queue: &QueueNameArguments,
     output: Output,
 ) -> Result<String, RequestError> {
-    let attributes = fetch(connection, &queue.resolve(connection)?)?;
+    let attributes = fetch(connection, &queue.resolve(connection)?, "All")?;
     let result = Attributes { attributes };
     output.choose(&result, || pairs_table("ATTRIBUTE", &result.attributes))
 }

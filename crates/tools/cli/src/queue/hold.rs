@@ -32,7 +32,7 @@ impl Hold {
         if flag.is_some() {
             return Ok(Hold { wanted: flag });
         }
-        let wanted = match attributes::fetch(connection, queue) {
+        let wanted = match attributes::fetch(connection, queue, "VisibilityTimeout") {
             Err(error) if error.is_denied() => None,
             all => all?.get("VisibilityTimeout").and_then(|it| it.parse().ok()),
         };

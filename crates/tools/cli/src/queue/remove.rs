@@ -59,8 +59,11 @@ pub(super) fn delete(
 
 /// Describes the messages in a queue, or returns nothing if the user may not count them.
 fn contents(connection: &Connection, queue: &Resource) -> Result<String, RequestError> {
-    let all = match attributes::fetch(connection, queue) {
+    let all = match attributes::fetch(connection, queue, "All") {
         Err(error) if error.is_denied() => return Ok(String::new()),
+        Err(error) if error.is_transient() => {
+            return Ok(", whose messages cannot be counted at the moment".to_owned());
+        }
         result => result?,
     };
     let [visible, in_flight, delayed] = ["", "NotVisible", "Delayed"].map(|suffix| {

@@ -8,6 +8,14 @@ use crate::model::{Document, Kind, Settings, Type, is_empty, without_defaults};
 
 pub(super) type Attributes = BTreeMap<String, String>;
 
+/// Returns the name of the attribute that stores each setting.
+pub(super) fn names(kind: Kind, is_fifo: bool) -> impl Iterator<Item = &'static str> {
+    let fields = kind.fields().iter();
+    let fields = fields.filter(move |field| is_fifo || !field.is_fifo_only);
+    let names = fields.filter_map(|field| field.attribute.split('.').next());
+    names.filter(|name| !name.is_empty())
+}
+
 pub(super) fn to_settings(kind: Kind, is_fifo: bool, attributes: &Attributes) -> Settings {
     let mut settings = Settings::default();
     for field in kind

@@ -1,6 +1,6 @@
 //! The SQS requests.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 use squorum_client::aws::{CallError, Client};
@@ -57,8 +57,20 @@ pub(crate) async fn read(
     url: &str,
     with_tags: bool,
 ) -> Result<Existing, RequestFailed> {
-    let input = json!({"QueueUrl": url, "AttributeNames": ["All"]});
-    let output = call(client, "GetQueueAttributes", name, input).await?;
+    let get = |names: Value| {
+        let input = json!({"QueueUrl": url, "AttributeNames": names});
+        call(client, "GetQueueAttributes", name, input)
+    };
+    // Emulators reject the names that they do not know, so `All` is tried first. However, it includes
+    // the counters, which fail while one of the queue's shards is unavailable.
+    let output = match get(json!(["All"])).await {
+        Err(failure) if failure.error.is_transient() => {
+            let names = attributes::names(Kind::Queue, is_fifo(name)).chain(["QueueArn"]);
+            let names = Value::from_iter(BTreeSet::from_iter(names));
+            get(names).await.map_err(|_| failure)?
+        }
+        output => output?,
+    };
     let reported = output["Attributes"].as_object().into_iter().flatten();
     let reported =
         Attributes::from_iter(reported.map(|(key, it)| (key.clone(), attributes::text(it))));

@@ -1,6 +1,6 @@
 use squorum_identities::named_principals::effective_for_queue;
 use squorum_pipeline::AccessError;
-use squorum_types::service::QueueDescription;
+use squorum_types::service::{QueueCounters, QueueDescription};
 use squorum_types::{DeduplicationScope, FifoThroughputLimit, QueueAttributes, RedrivePolicy};
 
 use crate::protocol::Response;
@@ -12,6 +12,12 @@ use crate::sqs::generated::{
     GetQueueAttributesRequest, GetQueueAttributesResult, QueueAttributeName,
 };
 
+const COUNTERS: [QueueAttributeName; 3] = [
+    QueueAttributeName::ApproximateNumberOfMessages,
+    QueueAttributeName::ApproximateNumberOfMessagesDelayed,
+    QueueAttributeName::ApproximateNumberOfMessagesNotVisible,
+];
+
 pub(super) async fn handle(
     context: &Context<'_>,
     request: GetQueueAttributesRequest<'_>,
@@ -21,10 +27,15 @@ pub(super) async fn handle(
     if names.is_empty() {
         return Ok(Response::json(&GetQueueAttributesResult::default())?);
     }
-    let mut described = context
-        .service
-        .describe_queue(context.caller, queue)
-        .await?;
+    let (service, caller) = (context.service, context.caller);
+    // Only the counters need the queue's shards.
+    let mut described = match COUNTERS.iter().any(|counter| names.contains(counter)) {
+        true => service.describe_queue(caller, queue).await?,
+        false => QueueDescription {
+            info: (*service.current_queue(caller, queue).await?).clone(),
+            counters: QueueCounters::default(),
+        },
+    };
     let info = &mut described.info;
     if context.call.requester().has_policies() {
         let policy = effective_for_queue(context.service, info);
