@@ -1,6 +1,7 @@
 """Runs `squorum backup` against one directory or bucket, and returns its JSON output."""
 
 import contextlib
+import functools
 import json
 import os
 import re
@@ -15,6 +16,13 @@ TIMEOUT_SECONDS = 240
 Argument = str | Path
 
 
+@functools.cache
+def _has_new_target_flag(program: Argument) -> bool:
+    """`SQUORUM_BINARY` can name a release that predates the flag."""
+    command = [program, "backup", "create", "--help"]
+    return "--new-target" in subprocess.check_output(command, text=True, timeout=TIMEOUT_SECONDS)
+
+
 class Repository:
     """A command that is given a `node` goes to its admin port, and authenticates as its owner."""
 
@@ -24,6 +32,8 @@ class Repository:
         self.environment = environment
         # A prefix for the command line of every command.
         self.under: tuple[str, ...] = ()
+        # Whether `create` gets `--new-target`. Tests that share a node each have their own target.
+        self.may_be_new = True
 
     def create(self, node: Node, *options: str) -> dict:
         return self.succeed("create", *options, node=node)
@@ -48,10 +58,10 @@ class Repository:
         """Checks that every backup is intact, and returns their IDs."""
         return [backup["id"] for backup in self.succeed("verify", "--all")["backups"]]
 
-    def measure(self, command: str, node: Node) -> tuple[dict, int]:
+    def measure(self, command: str, node: Node, *options: str) -> tuple[dict, int]:
         """Returns the output of a command that may run long, and its peak memory usage in MiB."""
         peak_kib = 0
-        with self.running(command, node=node) as process:
+        with self.running(command, *options, node=node) as process:
             status = Path(f"/proc/{process.pid}/status")
             while process.poll() is None:
                 if found := re.search(r"VmHWM:\s+(\d+)", status.read_text()):
@@ -98,6 +108,8 @@ class Repository:
         """Starts a command, and kills it at the end of the block if it is still running."""
         location = ("--to", self.location) if command == "salvage" else (self.location,)
         program = binary("squorum", "SQUORUM_BINARY")
+        if command == "create" and self.may_be_new and _has_new_target_flag(program):
+            options = (*options, "--new-target")
         with subprocess.Popen(
             [*self.under, *under, program, "backup", command, *location, *options, "-o", output],
             env=self._environment(node),

@@ -8,6 +8,7 @@ from squorum_tests.backup import backlog
 from squorum_tests.backup.contents import connect, new_queue
 from squorum_tests.backup.repository import Directory
 from squorum_tests.faults import disk_image
+from squorum_tests.faults.admin_proxy import admin_proxy
 from squorum_tests.size import seed, size
 
 OLD, NEW = range(20), range(40)
@@ -52,15 +53,26 @@ def test_a_flipped_bit_in_any_file_is_found(backups, repository, choices):
     assert repository.verify() == [backups.old, backups.new]
 
 
+def restore_until_damage(backups, target, repository, choices) -> str:
+    """Damages a chunk after the restore has checked it, and returns the error."""
+
+    def damage(step):
+        if '"begin"' in step:
+            flip_bit(backups.chunk, choices)
+        return True
+
+    with admin_proxy(target, damage) as url:
+        return repository.fail("restore", "--admin", url, node=target)
+
+
 def test_a_restore_stops_at_a_damaged_chunk_and_resumes_after_a_full_backup(
     backups, start_node, repository, choices
 ):
-    flip_bit(backups.chunk, choices)
-    assert "--full" in repository.fail("verify")
-    repository.succeed("verify", "--id", backups.old)
-    error = repository.fail("restore", node=(target := start_node()))
+    error = restore_until_damage(backups, target := start_node(), repository, choices)
     assert f"{backups.chunk}: its contents do not match its checksum" in error
     assert "Run the command again" in error
+    assert "create a new backup" in repository.fail("verify")
+    repository.succeed("verify", "--id", backups.old)
 
     repository.create(backups.node, "--full")
     assert len(repository.verify()) == 3
@@ -74,13 +86,12 @@ def test_an_unreadable_target_is_not_reported_as_damage(backups, repository):
     backups.chunk.mkdir()
     report = repository.fail("verify")
     assert "the target could not be read" in report
-    assert "--full" not in report
+    assert "create a new backup" not in report
 
 
 def test_an_older_backup_replaces_a_failed_restore(backups, start_node, repository, choices):
-    flip_bit(backups.chunk, choices)
-    target = start_node()
-    assert "choose another backup with --id" in repository.fail("restore", node=target)
+    error = restore_until_damage(backups, target := start_node(), repository, choices)
+    assert "choose another backup with --id" in error
     assert not repository.restore(target, "--id", backups.old)["is_resumed"]
     backlog.consume(target, OLD)
 

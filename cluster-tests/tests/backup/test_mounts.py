@@ -7,23 +7,8 @@ import pytest
 
 from squorum_tests.backup.network_share import on_share
 from squorum_tests.backup.services import S3
-from squorum_tests.variants import long_variant
 
 NO_BACKUPS = "no backups"
-
-
-@pytest.mark.parametrize("kind", ["missing", long_variant("empty"), "bucket"])
-def test_only_the_first_backup_of_a_target_warns(repository, bucket_of, ten_messages, kind):
-    if kind == "empty":
-        repository.path.mkdir()
-    target = bucket_of(S3) if kind == "bucket" else repository
-    first, second = (target.run("create", node=ten_messages) for _ in range(2))
-    assert first.returncode == 0, first.stderr
-    assert NO_BACKUPS in first.stderr
-    assert target.location in first.stderr
-    assert (second.returncode, second.stderr) == (0, "")
-    target.create(ten_messages, "--existing")
-    assert len(target.ids()) == 3
 
 
 def test_salvage_warns_about_a_new_target(repository, start_node):
@@ -42,6 +27,7 @@ def test_salvage_warns_about_a_new_target(repository, start_node):
 def test_existing_refuses_a_directory_without_backups(repository, ten_messages, folders):
     for folder in folders:
         (repository.path / folder).mkdir(parents=True)
+    repository.may_be_new = False
     before = {path: path.stat().st_mode for path in repository.home.rglob("*")}
     message = repository.fail("create", "--existing", node=ten_messages)
     assert repository.location in message
@@ -51,6 +37,7 @@ def test_existing_refuses_a_directory_without_backups(repository, ten_messages, 
 
 def test_existing_refuses_a_prefix_without_backups(bucket_of, ten_messages):
     bucket, methods = bucket_of(S3), set()
+    bucket.may_be_new = False
     bucket.s3.handle = lambda request: methods.add(request.method) or bucket.s3.serve(request)
     assert "--existing" in bucket.fail("create", "--existing", node=ten_messages)
     assert methods == {"GET"}

@@ -11,11 +11,11 @@ def backup_id(repository, node) -> str:
 
 def test_a_new_cluster_does_not_displace_the_last_backup_of_a_lost_one(start_node, repository):
     backlog.send(lost := start_node(), range(10))
-    older, last = backup_id(repository, lost), backup_id(repository, lost)
+    oldest, *last = (backup_id(repository, lost) for _ in range(3))
     replacement = start_node()
     empty = [backup_id(repository, replacement) for _ in range(2)]
     pruned = repository.prune("--keep", "2")
-    assert (pruned["deleted"], pruned["kept"]) == ([older], [last, *empty])
+    assert (pruned["deleted"], pruned["kept"]) == ([oldest], [*last, *empty])
     repository.restore(replacement)
     backlog.consume(replacement, range(10))
 

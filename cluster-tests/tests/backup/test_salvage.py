@@ -150,9 +150,9 @@ def test_a_restored_node_with_table_files_is_salvaged(start_node, repository):
     assert list(survivor.data_dir.rglob("*.sst"))
 
     before = fingerprint(survivor.data_dir)
-    repository.salvage(os.path.relpath(survivor.data_dir, repository.home))
+    report = repository.salvage(os.path.relpath(survivor.data_dir, repository.home))
     assert fingerprint(survivor.data_dir) == before
-    repository.restore(target := start_node())
+    repository.restore(target := start_node(), "--id", report["backup"]["id"])
     backlog.consume(target, range(70))
     survivor.start()
     backlog.consume(survivor, range(70))

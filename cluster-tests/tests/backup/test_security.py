@@ -66,7 +66,7 @@ def test_a_restored_cluster_can_be_backed_up_and_restored(
             node.kill()
             node = start_node(secured, kms.configure)
             keys.wait_until_sealed(node, "kms-1")
-            assert repository.restore(node)["backup"] == backup
+            assert repository.restore(node, "--id", backup["id"])["backup"] == backup
         assert len(repository.verify()) == 2
         assert queue_of(node, "keyed.fifo").bodies(wait=5) == ["1", "2"]
         contents.check(node, filled, function)
@@ -143,11 +143,11 @@ def test_the_backup_determines_whether_authentication_is_enabled(start_node, sec
         (start_node(), start_node(secured), None),
     ):
         new_queue(source, "jobs").send("restored")
-        repository.create(source)
+        chosen = ("--id", repository.create_id(source))
         if code is None:
-            assert "--disable-authentication" in repository.fail("restore", node=target)
+            assert "--disable-authentication" in repository.fail("restore", *chosen, node=target)
             assert code_of(connect(target, "sqs", ANY).list_queues) == "InvalidClientTokenId"
-        repository.restore(target, "--disable-authentication")
+        repository.restore(target, *chosen, "--disable-authentication")
         assert code_of(connect(target, "sqs", ANY).list_queues) == code
         target.kill()
         target.start()

@@ -33,6 +33,13 @@ impl Skeleton {
         Ok(self.0.commit(batch)?)
     }
 
+    /// Returns `true` if the cluster has been backed up before, or was restored from a backup. This
+    /// needs only the metadata group's chunks.
+    pub fn has_earlier_backup(&self) -> Result<bool, FormatError> {
+        let last_backup = read::record(&self.0, RecordKey::last_backup().as_bytes())?;
+        Ok(last_backup.is_some() || !RestoreState::read(&self.0)?.backup.is_empty())
+    }
+
     /// Opens the collected rows with the state machines.
     pub fn outline(&self) -> Result<Outline, FormatError> {
         Outline::read(&self.0, |shard| Summary::read(&self.0, shard))

@@ -31,10 +31,17 @@ pub enum RepositoryError {
     #[error("backup {id} is invalid: {error}")]
     Invalid { id: BackupId, error: FormatError },
     #[error(
-        "nothing was deleted, because some chunks of the newest backup, {0}, are missing or \
-         truncated; create a new backup first"
+        "{1}; nothing was deleted, because {0} is the newest backup of its cluster and may not be \
+         restorable (create a new backup, or delete this one's manifest to give it up)"
     )]
-    NewestIncomplete(BackupId),
+    NewestUnusable(BackupId, Box<RepositoryError>),
+    #[error(
+        "{0}; nothing was deleted, because a backup there may need any of the chunks (make it \
+         readable, or remove it from the target to give it up)"
+    )]
+    UnknownChunks(Box<RepositoryError>),
+    #[error("{0}; the stored chunk is damaged or cannot be read, so back up to a new target")]
+    Irreplaceable(Box<RepositoryError>),
     #[error(
         "{0} is locked by a running `squorum backup {1}`; if that command was interrupted, its lock \
          expires within two minutes"

@@ -3,26 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{FutureExt, StreamExt, stream};
-use squorum_backup::{ChunkReference, Digest, Manifest, manifest};
-use squorum_types::Timestamp;
+use squorum_backup::{Digest, FormatError, Manifest, manifest};
 
 use crate::lock::{Lock, Purpose};
-use crate::repository::{CHUNKS, chunk_path, manifest_path};
+use crate::moved::visit_moved;
+use crate::repository::{CHUNKS, StoredChunk, chunk_path, manifest_path};
+use crate::retention::{Decision, Selection};
 use crate::store::{Deletion, remove_partial_files};
-use crate::{BackupId, Location, Progress, Repository, RepositoryError};
+use crate::{BackupId, Location, Progress, Repository, RepositoryError, Retention};
 
 const DELETIONS_MAX: usize = 16;
-
-/// Selects the backups to keep. A backup is kept if any rule selects it, or if there are no rules.
-/// The newest backup of each cluster is always kept, and so are the newest one that lacks no message
-/// body and any backup that a user has named.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Retention {
-    /// Keeps this many of the newest backups.
-    pub last: Option<usize>,
-    /// Keeps the backups that were taken at or after this time.
-    pub since: Option<Timestamp>,
-}
 
 #[derive(Clone, Debug, Default)]
 pub struct Pruned {
@@ -55,20 +45,8 @@ impl Pruned {
     }
 }
 
-impl Retention {
-    /// Returns how many of the oldest backups in the sorted list `ids` have expired.
-    fn expired(self, ids: &[BackupId]) -> usize {
-        let by_count = self.last.map(|last| ids.len().saturating_sub(last));
-        let by_age = self
-            .since
-            .map(|since| ids.partition_point(|id| id.is_before(since)));
-        let expired = by_count.into_iter().chain(by_age).min().unwrap_or(0);
-        expired.min(ids.len().saturating_sub(1))
-    }
-}
-
-/// Progress is measured in chunks. Nothing is deleted if `is_dry_run` is set, if the manifest of a
-/// backup that is to be kept cannot be read, or if the newest backup is incomplete.
+/// Progress is measured in chunks. Nothing is deleted if `is_dry_run` is set, if a manifest that is to
+/// be kept cannot be read, or if a cluster would lose a backup although its newest one is damaged.
 pub fn prune(
     repository: &Repository,
     retention: Retention,
@@ -78,20 +56,24 @@ pub fn prune(
     let lock = (!is_dry_run).then(|| Lock::acquire(repository, Purpose::Prune, progress));
     let lock = lock.transpose()?;
     let mut plan = plan(repository, retention)?;
-    repository.visit_misnamed(|name, manifest| {
-        plan.keep_chunks(manifest);
-        progress.note(&format!(
-            "Warning: the chunks of {name:?} are kept. To restore that backup, give the file a name \
-             of up to 64 ASCII letters, digits, hyphens, underscores and dots."
-        ));
-    })?;
+    // This comes last, in order to find a manifest that was moved while the plan was being made.
+    let visited = visit_moved(repository, |path, manifest| {
+        if plan.keep_chunks(manifest) > 0 {
+            progress.note(&format!(
+                "Keeping the chunks of {path:?}. To restore that backup, move the file to \
+                 backups/NAME.manifest, where NAME has up to 64 ASCII letters, digits, hyphens, \
+                 underscores and dots."
+            ));
+        }
+    });
+    visited.map_err(|error| RepositoryError::UnknownChunks(error.into()))?;
     match lock {
         Some(lock) => carry_out(repository, plan, &lock, progress),
         None => Ok(Pruned {
             kept: plan.kept,
             deleted: plan.deleted,
             deleted_chunks: plan.unused.len(),
-            freed_bytes: plan.unused.values().sum(),
+            freed_bytes: plan.unused.values().map(|chunk| chunk.bytes).sum(),
             ..Pruned::default()
         }),
     }
@@ -116,8 +98,8 @@ fn carry_out(
         }
         match repository.manifest(&id) {
             // This backup cannot be restored, so it needs no chunks.
-            Err(RepositoryError::Damaged { .. }) => {}
-            manifest => plan.keep_chunks(&manifest?),
+            Err(error) if is_destroyed(&error) => {}
+            manifest => _ = plan.keep_chunks(&manifest?),
         }
         pruned.retained.push(id);
     }
@@ -127,7 +109,7 @@ fn carry_out(
         objects.delete(&chunk_path(digest)).await
     };
     let mut deletions = stream::iter(plan.unused)
-        .map(|(digest, bytes)| delete(digest).map(move |result| (result, bytes)))
+        .map(|(digest, chunk)| delete(digest).map(move |result| (result, chunk.bytes)))
         .buffer_unordered(DELETIONS_MAX);
     while let Some((result, bytes)) = runtime.block_on(deletions.next()) {
         if pruned.record(result)? {
@@ -147,78 +129,65 @@ fn carry_out(
 struct Plan {
     kept: Vec<BackupId>,
     deleted: Vec<BackupId>,
-    /// The size of each chunk that no kept backup uses.
-    unused: BTreeMap<Digest, u64>,
+    /// The chunks that no kept backup uses.
+    unused: BTreeMap<Digest, StoredChunk>,
 }
 
 impl Plan {
-    fn keep_chunks(&mut self, manifest: &Manifest) {
+    /// Returns the number of chunks that would have been deleted otherwise.
+    fn keep_chunks(&mut self, manifest: &Manifest) -> usize {
+        let before = self.unused.len();
         for (_, chunk) in manifest::chunks(manifest) {
             self.unused.remove(&Digest::of_reference(chunk));
         }
+        before - self.unused.len()
     }
 }
 
 fn plan(repository: &Repository, retention: Retention) -> Result<Plan, RepositoryError> {
     let ids = repository.backups()?;
-    let generated = &ids[ids.partition_point(|id| !id.is_generated())..];
-    let expired = &generated[..retention.expired(generated)];
-    let mut unused = repository.chunk_sizes()?;
-    let (mut kept, mut deleted) = (Vec::new(), Vec::new());
-    let (mut clusters, mut intact_clusters) = (BTreeSet::new(), BTreeSet::new());
-    let mut is_newest = |it: &Manifest| {
-        let is_intact = manifest::stubs(it) == 0;
-        let is_newest_intact = is_intact && intact_clusters.insert(it.cluster_id.clone());
-        clusters.insert(it.cluster_id.clone()) || is_newest_intact
+    let mut plan = Plan {
+        kept: Vec::new(),
+        deleted: Vec::new(),
+        unused: repository.stored_chunks()?,
     };
-    for id in ids.iter().rev() {
-        let is_expired = expired.binary_search(id).is_ok();
-        // After a disaster, the backups of the new cluster must not displace those of the lost one.
-        let manifest = match repository.manifest(id) {
-            Ok(manifest) if is_newest(&manifest) || !is_expired => manifest,
-            Ok(_) | Err(RepositoryError::Damaged { .. }) if is_expired => {
-                deleted.push(id.clone());
+    let (mut selection, mut replacements) = (Selection::new(retention), BTreeSet::new());
+    for id in ids.into_iter().rev() {
+        let manifest = match repository.manifest(&id) {
+            Err(error) if is_destroyed(&error) && selection.is_expired_everywhere(&id) => {
+                plan.deleted.push(id);
                 continue;
             }
-            other => other?,
+            manifest => manifest.map_err(|error| RepositoryError::UnknownChunks(error.into()))?,
         };
-        let mut chunks = manifest::chunks(&manifest).map(|(_, chunk)| chunk);
-        let is_stored =
-            |chunk: &ChunkReference| unused.get(&Digest::of_reference(chunk)) == Some(&chunk.bytes);
-        if kept.is_empty() && !expired.is_empty() && !chunks.all(is_stored) {
-            return Err(RepositoryError::NewestIncomplete(id.clone()));
+        match selection.next(&id, &manifest.cluster_id, manifest::stubs(&manifest) == 0) {
+            Decision::Keep => {
+                plan.keep_chunks(&manifest);
+                plan.kept.push(id);
+            }
+            Decision::ReplacedBy(newest) => {
+                replacements.insert(newest);
+                plan.deleted.push(id);
+            }
         }
-        for (_, chunk) in manifest::chunks(&manifest) {
-            unused.remove(&Digest::of_reference(chunk));
-        }
-        kept.push(id.clone());
     }
-    kept.reverse();
-    deleted.reverse();
-    Ok(Plan {
-        kept,
-        deleted,
-        unused,
-    })
+    for id in replacements {
+        let manifest = repository.manifest(&id);
+        let checked = manifest.and_then(|it| repository.check_chunks(&it, drop));
+        checked.map_err(|error| RepositoryError::NewestUnusable(id, error.into()))?;
+    }
+    plan.kept.reverse();
+    plan.deleted.reverse();
+    Ok(plan)
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_backup_is_kept_if_any_rule_selects_it() {
-        let ids = [1000, 2000, 3000, 4000].map(|at| BackupId::new(Timestamp(at), b""));
-        let expired = |last, since: Option<u64>| {
-            let since = since.map(Timestamp);
-            Retention { last, since }.expired(&ids)
-        };
-        assert_eq!(expired(None, None), 0);
-        assert_eq!(expired(Some(3), None), 1);
-        assert_eq!(expired(Some(9), None), 0);
-        assert_eq!(expired(None, Some(3000)), 2);
-        assert_eq!(expired(Some(3), Some(3000)), 1);
-        assert_eq!(expired(Some(1), Some(2000)), 1);
-        assert_eq!(expired(None, Some(9000)), 3, "the newest backup stays");
-    }
+/// Returns `true` if the error shows that no version of Squorum can read a manifest.
+fn is_destroyed(error: &RepositoryError) -> bool {
+    matches!(
+        error,
+        RepositoryError::Damaged {
+            error: FormatError::NotAManifest | FormatError::Checksum,
+            ..
+        }
+    )
 }

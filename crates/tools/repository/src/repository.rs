@@ -10,31 +10,28 @@ use tokio::task::JoinHandle;
 use crate::store::{Folder, Objects, create_directory};
 use crate::{BackupId, Location, RepositoryError, S3Options};
 
-const BACKUPS: Folder = Folder {
+pub(crate) const BACKUPS: Folder = Folder {
     name: "backups",
     is_divided: false,
     owns: |name| backup_id(name).is_some(),
-};
-/// Files that look like manifests, but whose names are not valid IDs.
-const MISNAMED: Folder = Folder {
-    owns: |name| {
-        name.ends_with(MANIFEST_SUFFIX)
-            && !name.starts_with(APPLE_DOUBLE_PREFIX)
-            && !name.contains('/')
-            && backup_id(name).is_none()
-    },
-    ..BACKUPS
 };
 pub(crate) const CHUNKS: Folder = Folder {
     name: "chunks",
     is_divided: true,
     owns: |name| chunk_digest(name).is_some(),
 };
-const MANIFEST_SUFFIX: &str = ".manifest";
+pub(crate) const MANIFEST_SUFFIX: &str = ".manifest";
 /// macOS stores the attributes of `NAME` in `._NAME` if a file system cannot hold them.
-const APPLE_DOUBLE_PREFIX: &str = "._";
+pub(crate) const APPLE_DOUBLE_PREFIX: &str = "._";
 /// Number of chunks that one reader or writer transfers at a time.
 pub(crate) const TRANSFERS_MAX: usize = 4;
+
+/// The properties of a chunk that a listing shows.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct StoredChunk {
+    pub(crate) bytes: u64,
+    pub(crate) is_archived: bool,
+}
 
 /// A place where backups are stored.
 #[derive(Debug)]
@@ -80,22 +77,7 @@ impl Repository {
         self.read_manifest(&manifest_path(id))
     }
 
-    /// Calls `visit` with the file name and the contents of each manifest whose name is not a valid
-    /// ID. Such a file is a copy that a user or a synchronization tool has made.
-    pub(crate) fn visit_misnamed(
-        &self,
-        mut visit: impl FnMut(&str, &Manifest),
-    ) -> Result<(), RepositoryError> {
-        for object in self.runtime.block_on(self.objects.list(MISNAMED))? {
-            match self.read_manifest(&format!("{}/{}", MISNAMED.name, object.name)) {
-                Err(RepositoryError::Damaged { .. } | RepositoryError::Missing(_)) => {}
-                manifest => visit(&object.name, &manifest?),
-            }
-        }
-        Ok(())
-    }
-
-    fn read_manifest(&self, path: &str) -> Result<Manifest, RepositoryError> {
+    pub(crate) fn read_manifest(&self, path: &str) -> Result<Manifest, RepositoryError> {
         let file = self
             .runtime
             .block_on(self.objects.get(path, manifest::BYTES_MAX))?;
@@ -103,13 +85,23 @@ impl Repository {
         manifest::decode(&file).map_err(|error| RepositoryError::Damaged { path, error })
     }
 
-    /// Returns the size of every stored chunk.
-    pub(crate) fn chunk_sizes(&self) -> Result<BTreeMap<Digest, u64>, RepositoryError> {
+    pub(crate) fn stored_chunks(&self) -> Result<BTreeMap<Digest, StoredChunk>, RepositoryError> {
         let objects = self.runtime.block_on(self.objects.list(CHUNKS))?;
-        let chunks = objects.iter();
-        Ok(chunks
-            .filter_map(|it| Some((chunk_digest(&it.name)?, it.bytes)))
-            .collect())
+        let chunks = objects.into_iter().filter_map(|it| {
+            let (bytes, is_archived) = (it.bytes, it.is_archived);
+            Some((chunk_digest(&it.name)?, StoredChunk { bytes, is_archived }))
+        });
+        Ok(chunks.collect())
+    }
+
+    /// Reads every chunk of a backup and checks its digest. `advance` is called with each chunk's size.
+    pub fn check_chunks(
+        &self,
+        manifest: &Manifest,
+        advance: impl Fn(u64),
+    ) -> Result<(), RepositoryError> {
+        self.read_chunks(manifest::chunks(manifest).map(|(_, chunk)| chunk))
+            .try_for_each(|contents| contents.map(|it| advance(it.len() as u64)))
     }
 
     /// Reads the given chunks in order, and checks their digests. Later chunks are fetched while the
@@ -138,7 +130,10 @@ impl Repository {
     }
 }
 
-async fn read_chunk(objects: Objects, reference: ChunkReference) -> Result<Bytes, RepositoryError> {
+pub(crate) async fn read_chunk(
+    objects: Objects,
+    reference: ChunkReference,
+) -> Result<Bytes, RepositoryError> {
     let path = chunk_path(Digest::of_reference(&reference));
     let contents = objects.get(&path, chunk::BYTES_MAX).await?;
     let path = objects.name(&path);
@@ -156,7 +151,7 @@ pub(crate) fn chunk_path(digest: Digest) -> String {
     format!("{}/{}/{name}", CHUNKS.name, &name[..2])
 }
 
-fn backup_id(name: &str) -> Option<BackupId> {
+pub(crate) fn backup_id(name: &str) -> Option<BackupId> {
     let id = name.strip_suffix(MANIFEST_SUFFIX);
     id.filter(|id| !id.starts_with(APPLE_DOUBLE_PREFIX))?
         .parse()

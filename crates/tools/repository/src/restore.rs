@@ -3,10 +3,9 @@
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use bytes::Bytes;
-use squorum_backup::{Digest, Group, Manifest, Outline, Skeleton, manifest};
+use squorum_backup::{Group, Manifest, Outline, Skeleton, manifest};
 use squorum_types::GroupId;
 
-use crate::repository::chunk_path;
 use crate::{BackupId, Progress, Repository, RepositoryError};
 
 /// Number of groups that are loaded at the same time.
@@ -21,9 +20,8 @@ pub trait Destination: Sync {
     fn load(&self, group: GroupId, index: u64, chunk: Bytes) -> Result<(), RepositoryError>;
 }
 
-/// Checks that all chunks exist and that the metadata can be opened. This is much faster than
-/// [`verify`](crate::verify), because it does not read the messages.
-pub fn check_restorable(
+/// Checks that this version can open a backup, and returns everything in it but the messages.
+pub fn read_outline(
     repository: &Repository,
     id: &BackupId,
     manifest: &Manifest,
@@ -33,13 +31,6 @@ pub fn check_restorable(
         error,
     };
     manifest::check_feature_level(manifest).map_err(invalid)?;
-    let stored = repository.chunk_sizes()?;
-    let mut digests = manifest::chunks(manifest).map(|(_, chunk)| Digest::of_reference(chunk));
-    if let Some(missing) = digests.find(|digest| !stored.contains_key(digest)) {
-        return Err(RepositoryError::Missing(
-            repository.objects.name(&chunk_path(missing)),
-        ));
-    }
     let needed =
         || manifest::chunks(manifest).filter(|(group, chunk)| Skeleton::needs(*group, chunk));
     let mut skeleton = Skeleton::default();

@@ -1,5 +1,6 @@
 //! `squorum backup create`.
 
+use std::collections::BTreeMap;
 use std::time::Instant;
 
 use bytes::Bytes;
@@ -14,23 +15,30 @@ use squorum_types::{GroupId, Timestamp};
 
 use super::cluster::{Cluster, TIMEOUT};
 use super::interrupt::Interrupt;
+use super::keep_alive::KeepAlive;
 use super::pace::Pace;
 use super::progress::Bar;
 use super::s3::S3Arguments;
-use super::summary::Summary;
-use super::{Failure, Report};
-use crate::{Capture, ChunkPage, CreateOptions, Location, RepositoryError, Source};
+use super::summary::{Summary, count};
+use super::{Failure, Report, target};
+use crate::{
+    Capture, ChunkPage, CreateOptions, Created, Location, Progress, RepositoryError, Source,
+};
 
 #[derive(Debug, Args)]
 pub(super) struct CreateArguments {
     /// A directory, or s3://BUCKET/PREFIX
     target: Location,
 
-    /// Fail unless the target already contains a backup. This detects a missing mount
+    /// Allow a target that contains no backups, although the cluster has been backed up before or was restored from a backup
     #[arg(long)]
+    new_target: bool,
+
+    /// Fail if the target contains no backups, even if this is the cluster's first backup
+    #[arg(long, conflicts_with = "new_target")]
     existing: bool,
 
-    /// Write all data, even if the target already has it. This repairs damaged chunks that are still in use
+    /// Write all data, instead of reading and reusing the chunks that the target already has
     #[arg(long)]
     full: bool,
 
@@ -50,6 +58,7 @@ pub(super) struct CreateArguments {
 pub(super) struct CreateReport {
     backup: Summary,
     written_bytes: u64,
+    replaced_chunks: u64,
     paused_ms: u64,
     duration_ms: u64,
     /// Explains why the cluster's backup age was not updated.
@@ -62,8 +71,16 @@ impl Report for CreateReport {
             .warning
             .as_ref()
             .map(|warning| format!("Warning: {warning}."));
+        let replaced = match self.replaced_chunks {
+            0 => String::new(),
+            chunks => format!(
+                "Replaced {} in the target. Check the older backups with `squorum backup verify \
+                 --all`.\n",
+                count(chunks, "damaged or unreadable chunk")
+            ),
+        };
         format!(
-            "Created backup {} with {}.\nWrote {} in {:.1} s. Writes were paused for at most {} ms.\n{}\n{}{}",
+            "Created backup {} with {}.\nWrote {} in {:.1} s. Writes were paused for at most {} ms.\n{replaced}{}\n{}{}",
             self.backup.id,
             self.backup.contents(),
             HumanBytes(self.written_bytes),
@@ -77,27 +94,16 @@ impl Report for CreateReport {
 }
 
 pub(super) fn run(arguments: &CreateArguments, s3: &S3Arguments) -> Result<CreateReport, Failure> {
-    let (repository, started_at) = (
-        s3.create(&arguments.target, arguments.existing)?,
-        Instant::now(),
-    );
+    let started_at = Instant::now();
     let bar = Bar::of_items("Backing up", "messages");
     let mut source = LiveSource {
         cluster: Cluster::new(&arguments.admin, &bar),
         max_pause_ms: arguments.max_pause_ms,
         pace: Pace::new(arguments.max_mib_per_second, started_at),
         begun: None,
+        keep_alives: Vec::new(),
     };
-    let options = CreateOptions {
-        is_full: arguments.full,
-    };
-    let interrupt = Interrupt::listen()?;
-    let created = crate::create(
-        &repository,
-        &mut interrupt.guard(&mut source),
-        options,
-        &bar,
-    );
+    let created = write(arguments, s3, &mut source, &bar);
     let created = created.inspect_err(|_| source.abandon())?;
     let not_recorded = "the metric squorum_backup_age_seconds was not updated";
     let warning = match source.complete() {
@@ -110,11 +116,46 @@ pub(super) fn run(arguments: &CreateArguments, s3: &S3Arguments) -> Result<Creat
     Ok(CreateReport {
         backup: Summary::new(&created.id, &created.manifest),
         written_bytes: created.written_bytes,
+        replaced_chunks: created.replaced_chunks,
         paused_ms: source.begun()?.paused_ms,
         duration_ms: started_at.elapsed().as_millis() as u64,
         warning,
     })
 }
+
+fn write(
+    arguments: &CreateArguments,
+    s3: &S3Arguments,
+    source: &mut dyn Source,
+    progress: &dyn Progress,
+) -> Result<Created, Failure> {
+    let location = &arguments.target;
+    let is_unexpected = !arguments.new_target && target::is_new(location, s3)?;
+    if is_unexpected && arguments.existing {
+        let remedy = "omit --existing to create the first backup";
+        return Err(target::refusal(location, remedy));
+    }
+    let interrupt = Interrupt::listen()?;
+    let mut source = interrupt.guard(source);
+    let mut options = CreateOptions {
+        is_full: arguments.full,
+        capture: None,
+    };
+    if is_unexpected {
+        options.capture = Some(source.capture()?);
+        if crate::has_earlier_backup(&mut source)? {
+            let remedy = "add --new-target, which is required because the cluster already has a \
+                          backup elsewhere";
+            return Err(target::refusal(location, remedy));
+        }
+        target::warn_of_new(location);
+    }
+    let repository = s3.create(location)?;
+    Ok(crate::create(&repository, &mut source, options, progress)?)
+}
+
+/// A key that follows all rows. Reading from it renews a snapshot, and returns an empty chunk.
+const END_KEY: &[u8] = &[u8::MAX];
 
 /// Reads a running cluster through the admin API.
 struct LiveSource<'a> {
@@ -122,6 +163,7 @@ struct LiveSource<'a> {
     max_pause_ms: u64,
     pace: Pace,
     begun: Option<BackupBegun>,
+    keep_alives: Vec<KeepAlive>,
 }
 
 impl LiveSource<'_> {
@@ -139,6 +181,17 @@ impl LiveSource<'_> {
             "{route}?snapshot={snapshot}&node={node}&group={}&start={start}",
             group.0
         ))
+    }
+
+    /// Starts to renew the snapshot on each node that holds a part of it.
+    fn keep_alive(&self) -> Result<Vec<KeepAlive>, RepositoryError> {
+        let nodes = self.begun()?.groups.iter().map(|group| &group.node);
+        let group_of_each_node = BTreeMap::from_iter(nodes.zip((0..).map(GroupId)));
+        let start = |group| {
+            let path = self.path("/backup/chunk", group, END_KEY)?;
+            KeepAlive::start(self.cluster.admin.clone(), path).map_err(RepositoryError::other)
+        };
+        group_of_each_node.into_values().map(start).collect()
     }
 
     fn complete(&self) -> Result<BackupEnded, RepositoryError> {
@@ -176,7 +229,9 @@ impl Source for LiveSource<'_> {
         let begun = self
             .cluster
             .post("/backup", &BackupStep::Begin { max_pause_ms })?;
-        let begun: &BackupBegun = self.begun.insert(begun);
+        self.begun = Some(begun);
+        self.keep_alives = self.keep_alive()?;
+        let begun = self.begun()?;
         let positions = begun.groups.iter().map(|group| Position {
             term: group.term,
             index: group.index,

@@ -1,8 +1,10 @@
 //! `squorum backup`: creates, checks and restores backups.
 
+mod catalog;
 mod cluster;
 mod create;
 mod interrupt;
+mod keep_alive;
 mod list;
 mod pace;
 mod progress;
@@ -11,6 +13,7 @@ mod restore;
 mod s3;
 mod salvage;
 mod summary;
+mod target;
 mod verify;
 
 use std::process::ExitCode;
@@ -43,8 +46,8 @@ pub struct BackupArguments {
 enum BackupCommand {
     /// Back up a running cluster
     ///
-    /// The backup represents one moment of the whole cluster. Only the data that the target does not
-    /// have yet is written, but each backup can be restored by itself.
+    /// The backup represents one moment of the whole cluster. Data that the target already has is
+    /// checked instead of being written again, and each backup can be restored by itself.
     Create(create::CreateArguments),
     /// List the backups in a directory or bucket
     List(list::ListArguments),
@@ -57,6 +60,7 @@ enum BackupCommand {
     Prune(prune::PruneArguments),
     /// Restore a backup into a running cluster that has never held a message
     ///
+    /// Every chunk is checked before the cluster is changed.
     /// The backup replaces the cluster's queues, topics, users and keys. Clients receive HTTP 503 until
     /// the restore has finished. If it is interrupted, run the same command again.
     Restore(restore::RestoreArguments),

@@ -12,7 +12,7 @@ use super::progress::Bar;
 use super::s3::S3Arguments;
 use super::summary::count;
 use super::{Failure, Report, existing_backups};
-use crate::{BackupId, Location, RepositoryError, Retention};
+use crate::{BackupId, Location, Retention};
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
@@ -21,7 +21,7 @@ pub(super) struct PruneArguments {
     /// A directory, or s3://BUCKET/PREFIX
     target: Location,
 
-    /// Keep this many of the newest backups
+    /// Keep this many of each cluster's newest backups
     #[arg(long, value_name = "COUNT")]
     keep: Option<NonZeroUsize>,
 
@@ -62,14 +62,7 @@ pub(super) fn run(arguments: &PruneArguments, s3: &S3Arguments) -> Result<PruneR
         // An empty target is probably a mistyped one.
         existing_backups(&repository, None)?;
     }
-    let pruned = crate::prune(&repository, retention, arguments.dry_run, &bar);
-    let pruned = pruned.map_err(|error| match error {
-        RepositoryError::Damaged { .. } => format!(
-            "{error}; nothing was deleted, because it is unknown which chunks that backup needs \
-             (delete the file to give the backup up)"
-        ),
-        error => error.to_string(),
-    })?;
+    let pruned = crate::prune(&repository, retention, arguments.dry_run, &bar)?;
     let names = |ids: &[BackupId]| ids.iter().map(ToString::to_string).collect();
     Ok(PruneReport {
         is_dry_run: arguments.dry_run,

@@ -15,13 +15,14 @@ use squorum_client::admin::AdminClient;
 use squorum_client::table;
 use squorum_types::GroupId;
 
+use super::catalog::{Catalog, ClusterPrefix};
 use super::cluster::{Cluster, TIMEOUT};
 use super::interrupt::Interrupt;
 use super::progress::Bar;
 use super::s3::S3Arguments;
 use super::summary::Summary;
 use super::{Failure, Report, existing_backups};
-use crate::{BackupId, Destination, Location, Repository, RepositoryError};
+use crate::{BackupId, Destination, Location, Progress, Repository, RepositoryError};
 
 /// Maximum number of steps to remove a shard's old rows. Each one removes thousands of rows.
 const PREPARE_STEPS_MAX: usize = 1_000_000;
@@ -33,9 +34,13 @@ pub(super) struct RestoreArguments {
     /// A directory, or s3://BUCKET/PREFIX
     source: Location,
 
-    /// The backup to restore [default: the one that is being restored, or else the newest backup of another cluster]
+    /// The backup to restore [default: the one that is being restored, or else the newest one of the only other cluster in the source]
     #[arg(long, value_name = "ID")]
     id: Option<BackupId>,
+
+    /// Restore the newest backup of the cluster whose ID starts with this value
+    #[arg(long, value_name = "ID", conflicts_with = "id")]
+    cluster: Option<ClusterPrefix>,
 
     /// Allow a backup without access keys to turn off authentication in the cluster
     #[arg(long)]
@@ -87,10 +92,12 @@ pub(super) fn run(
     let bar = Bar::of_bytes("Restoring");
     let cluster = Cluster::new(&arguments.admin, &bar);
     let status: RestoreStatus = cluster.get("/restore")?;
-    let (id, manifest) = choose(&repository, ids, arguments.id.clone(), &status)?;
-    let outline = crate::check_restorable(&repository, &id, &manifest)?;
+    let id = choose(&repository, ids, arguments, &status)?;
+    let manifest = repository.manifest(&id)?;
+    let outline = crate::read_outline(&repository, &id, &manifest).map_err(unchanged)?;
 
     let is_same = status.backup == Some(id.to_string());
+    let is_resumed = is_same && status.is_in_progress;
     let loses_authentication = status.is_authentication_enabled && !outline.has_authentication;
     if loses_authentication && !arguments.disable_authentication && !is_same {
         return Err(format!(
@@ -99,6 +106,10 @@ pub(super) fn run(
              secure` afterwards"
         )
         .into());
+    }
+    // The first attempt has checked the chunks, and those that it has loaded are no longer needed.
+    if !is_resumed {
+        check_chunks(&repository, &manifest).map_err(unchanged)?;
     }
     let backup = describe(&id, &manifest, &outline);
     let interrupt = Interrupt::listen()?;
@@ -123,7 +134,7 @@ pub(super) fn run(
     wait_until_ready(&arguments.admin);
     Ok(RestoreReport {
         backup: Summary::new(&id, &manifest),
-        is_resumed: is_same && status.is_in_progress,
+        is_resumed,
         duration_ms: started_at.elapsed().as_millis() as u64,
         access_keys: finished.access_keys,
     })
@@ -132,26 +143,35 @@ pub(super) fn run(
 fn choose(
     repository: &Repository,
     ids: Vec<BackupId>,
-    wanted: Option<BackupId>,
+    arguments: &RestoreArguments,
     status: &RestoreStatus,
-) -> Result<(BackupId, Manifest), Failure> {
+) -> Result<BackupId, Failure> {
+    if let Some(id) = &arguments.id {
+        return Ok(id.clone());
+    }
+    let cluster = arguments.cluster.as_ref();
     let is_unfinished =
         |id: &&BackupId| status.is_in_progress && status.backup == Some(id.to_string());
-    if let Some(id) = wanted.or_else(|| ids.iter().find(is_unfinished).cloned()) {
-        return Ok((id.clone(), repository.manifest(&id)?));
-    }
-    // A scheduled job may already have backed up the new, empty cluster.
-    let mut newest = None;
-    for id in ids.into_iter().rev() {
-        let manifest = repository.manifest(&id);
-        let manifest =
-            manifest.map_err(|error| format!("{error}; choose an older backup with --id"))?;
-        if hex::encode(&manifest.cluster_id) != status.cluster_id {
-            return Ok((id, manifest));
+    if let Some(id) = ids.iter().find(is_unfinished) {
+        let cluster_id = hex::encode(repository.manifest(id)?.cluster_id);
+        if cluster.is_none_or(|cluster| cluster.matches(&cluster_id)) {
+            return Ok(id.clone());
         }
-        newest.get_or_insert((id, manifest));
     }
-    newest.ok_or_else(|| "there are no backups".into())
+    Catalog::read(repository, ids, cluster)?.choose_to_restore(&status.cluster_id)
+}
+
+fn check_chunks(repository: &Repository, manifest: &Manifest) -> Result<(), RepositoryError> {
+    let bar = Bar::of_bytes("Checking");
+    bar.start(manifest::bytes(manifest));
+    repository.check_chunks(manifest, |bytes| bar.advance(bytes))
+}
+
+fn unchanged(error: RepositoryError) -> String {
+    format!(
+        "{error}\nThe cluster has not been changed. Fix the problem, or choose another backup with \
+         --id."
+    )
 }
 
 fn describe(id: &BackupId, manifest: &Manifest, outline: &Outline) -> BackupDescription {

@@ -4,10 +4,10 @@ use std::path::PathBuf;
 
 use clap::Args;
 use squorum_aws_client::{Transport, variable};
-use squorum_client::output::complain;
 use squorum_tls::client_config;
 
 use super::Failure;
+use crate::store::S3Encryption;
 use crate::{AddressingStyle, Location, Repository, S3Keys, S3Options};
 
 const HEADING: &str = "S3 options";
@@ -33,6 +33,17 @@ pub(super) struct S3Arguments {
     /// PEM file of the CA that signed the S3 service's certificate [default: the system's CAs]
     #[arg(long, global = true, env = "SQUORUM_S3_CA", value_name = "FILE", help_heading = HEADING)]
     s3_ca: Option<PathBuf>,
+
+    /// Server-side encryption to request for each upload [default: the bucket's setting]
+    ///
+    /// This sends the header x-amz-server-side-encryption, which the policy of a bucket may require.
+    #[arg(long, global = true, env = "SQUORUM_S3_ENCRYPTION", value_name = "TYPE", help_heading = HEADING)]
+    #[arg(value_enum, ignore_case = true)]
+    s3_encryption: Option<S3Encryption>,
+
+    /// ID or ARN of the KMS key for server-side encryption, which then defaults to aws:kms
+    #[arg(long, global = true, env = "SQUORUM_S3_KMS_KEY", value_name = "KEY", help_heading = HEADING)]
+    s3_kms_key: Option<String>,
 }
 
 impl S3Arguments {
@@ -40,34 +51,9 @@ impl S3Arguments {
         Ok(Repository::open(location, &self.options()?)?)
     }
 
-    /// Opens a target for a new backup. A target without backups may be the result of a missing mount
-    /// or a typing mistake, so it causes a warning, or an error if `must_exist` is set.
-    pub(super) fn create(
-        &self,
-        location: &Location,
-        must_exist: bool,
-    ) -> Result<Repository, Failure> {
-        let options = self.options()?;
-        let is_missing =
-            matches!(location, Location::Directory(path) if path.try_exists().is_ok_and(|it| !it));
-        if is_missing || Repository::open(location, &options)?.backups()?.is_empty() {
-            let check = match location {
-                Location::Directory(_) => "check that its file system is mounted",
-                Location::S3 { .. } => "check the bucket and the prefix",
-            };
-            if must_exist {
-                return Err(format!(
-                    "{location} contains no backups; {check}, or omit --existing to create the \
-                     first backup"
-                )
-                .into());
-            }
-            complain(format!(
-                "Warning: {location} contains no backups, so a new target is created. If you \
-                 expected it to exist, {check}."
-            ));
-        }
-        Ok(Repository::create(location, &options)?)
+    /// Like [`open`](Self::open), but first creates a missing directory.
+    pub(super) fn create(&self, location: &Location) -> Result<Repository, Failure> {
+        Ok(Repository::create(location, &self.options()?)?)
     }
 
     fn options(&self) -> Result<S3Options, Failure> {
@@ -82,11 +68,22 @@ impl S3Arguments {
             Some(file) => Transport::with_tls(client_config(Some(file))?),
             None => Transport::default(),
         };
+        let kms_key = self.s3_kms_key.as_deref().map(str::trim);
+        let kms_key = kms_key.filter(|key| !key.is_empty()).map(str::to_owned);
+        let encryption = match (self.s3_encryption, &kms_key) {
+            (Some(S3Encryption::Aes256), Some(_)) => {
+                return Err("--s3-kms-key cannot be combined with --s3-encryption AES256".into());
+            }
+            (None, Some(_)) => Some(S3Encryption::Kms),
+            (encryption, _) => encryption,
+        };
         Ok(S3Options {
             endpoint,
             addressing_style: self.s3_addressing_style,
             region: region.unwrap_or_else(|| "us-east-1".to_owned()),
             keys: keys()?,
+            encryption,
+            kms_key,
             transport,
         })
     }

@@ -11,7 +11,7 @@ use super::interrupt::Interrupt;
 use super::progress::Bar;
 use super::s3::S3Arguments;
 use super::summary::{Summary, count};
-use super::{Failure, Report};
+use super::{Failure, Report, target};
 use crate::{CreateOptions, Location, Progress, Source};
 
 /// Reads data directories. Progress is measured in Raft groups.
@@ -111,12 +111,18 @@ pub(super) fn run(
     };
     let interrupt = Interrupt::listen()?;
     let mut salvaged = salvage(&request, &Bar::of_items("Reading", "groups"))?;
+    if target::is_new(&arguments.to, s3)? {
+        target::warn_of_new(&arguments.to);
+    }
     let (repository, bar) = (
-        s3.create(&arguments.to, false)?,
+        s3.create(&arguments.to)?,
         Bar::of_items("Backing up", "messages"),
     );
     // Do not rely on existing chunks, because this may be the only chance to read the data.
-    let options = CreateOptions { is_full: true };
+    let options = CreateOptions {
+        is_full: true,
+        capture: None,
+    };
     let mut source = interrupt.guard(&mut *salvaged.source);
     let created = crate::create(&repository, &mut source, options, &bar)?;
     let effects = salvaged.effects;

@@ -3,6 +3,7 @@
 use clap::Args;
 use serde::{Deserialize, Serialize};
 
+use super::catalog::{Catalog, ClusterPrefix};
 use super::progress::Bar;
 use super::s3::S3Arguments;
 use super::summary::{Summary, count};
@@ -14,12 +15,16 @@ pub(super) struct VerifyArguments {
     /// A directory, or s3://BUCKET/PREFIX
     target: Location,
 
-    /// The backup to check [default: the newest one]
+    /// The backup to check [default: the newest one of each cluster]
     #[arg(long, value_name = "ID")]
     id: Option<BackupId>,
 
+    /// Check only the newest backup of the cluster whose ID starts with this value
+    #[arg(long, value_name = "ID", conflicts_with = "id")]
+    cluster: Option<ClusterPrefix>,
+
     /// Check every backup
-    #[arg(long, conflicts_with = "id")]
+    #[arg(long, conflicts_with_all = ["id", "cluster"])]
     all: bool,
 }
 
@@ -41,9 +46,14 @@ struct Verified {
 
 pub(super) fn run(arguments: &VerifyArguments, s3: &S3Arguments) -> Result<VerifyReport, Failure> {
     let repository = s3.open(&arguments.target)?;
-    let mut ids = existing_backups(&repository, arguments.id.as_ref())?;
-    if !arguments.all {
-        ids = Vec::from_iter(arguments.id.clone().or_else(|| ids.pop()));
+    let ids = existing_backups(&repository, arguments.id.as_ref())?;
+    let ids = match &arguments.id {
+        Some(id) => vec![id.clone()],
+        None if arguments.all => ids,
+        None => Catalog::read(&repository, ids, arguments.cluster.as_ref())?.choose_to_verify(),
+    };
+    if ids.is_empty() {
+        return Err("the backups were deleted before they could be checked".into());
     }
     let verify = |id: &BackupId| {
         let manifest = repository.manifest(id)?;
@@ -85,7 +95,7 @@ impl Report for VerifyReport {
         let failed = Vec::from_iter(self.backups.iter().filter(|it| it.error.is_some()));
         let advice = match failed.iter().all(|it| it.is_unchecked) {
             true => "the target could not be read, so fix that and run the command again",
-            false => "later backups may share the damaged data, so create the next one with --full",
+            false => "create a new backup, which replaces the damaged chunks that it needs",
         };
         let backups = count(failed.len() as u64, "backup");
         (!failed.is_empty()).then(|| format!("{backups} failed verification; {advice}"))

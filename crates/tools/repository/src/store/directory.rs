@@ -10,9 +10,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use rustix::fs::{Advice, fadvise};
 use rustix::io::Errno;
 
-use super::{Deletion, Folder, Object, StoreError};
+use super::{Deletion, Folder, Object, StoreError, tree};
 
 /// Separates the name of a file from the number that is added while the file is being written.
 const PARTIAL_MARK: char = '#';
@@ -32,20 +33,18 @@ impl Directory {
             .into_iter()
             .filter(|it| (folder.owns)(it))
         {
-            match fs::metadata(root.join(&name)) {
-                Ok(metadata) if metadata.is_file() => objects.push(Object {
-                    name,
-                    bytes: metadata.len(),
-                    modified_at: metadata.modified()?,
-                    is_archived: false,
-                }),
-                Err(error) if !is_absent(&error) => {
-                    return Err(StoreError::Other(format!("{name}: {error}")));
-                }
-                _ => {}
-            }
+            let object = file_object(&root.join(&name), &name);
+            objects.extend(object.map_err(|it| StoreError::Other(format!("{name}: {it}")))?);
         }
         Ok(objects)
+    }
+
+    pub(super) fn search(
+        &self,
+        own_folder: &str,
+        is_wanted: fn(&str) -> bool,
+    ) -> Result<Vec<Object>, StoreError> {
+        tree::search(&self.0, own_folder, is_wanted)
     }
 
     pub(super) fn get(&self, key: &str, bytes_max: usize) -> Result<Bytes, StoreError> {
@@ -53,6 +52,8 @@ impl Directory {
         if file.metadata()?.len() > bytes_max as u64 {
             return Err(StoreError::TooLarge);
         }
+        // The page cache would hide damage on the disk. This is only advice, so it may fail.
+        let _ = fadvise(&file, 0, None, Advice::DontNeed);
         let mut contents = Vec::new();
         file.take(bytes_max as u64).read_to_end(&mut contents)?;
         Ok(contents.into())
@@ -111,10 +112,29 @@ pub(crate) fn create_directory(path: &Path, folders: &[Folder]) -> io::Result<()
 pub(crate) fn remove_partial_files(repository: &Path, folder: Folder) {
     let root = repository.join(folder.name);
     for name in names(&root, folder).unwrap_or_default() {
-        let parts = name.split_once(PARTIAL_MARK);
-        if parts.is_some_and(|(own, number)| (folder.owns)(own) && number.parse::<u64>().is_ok()) {
+        if complete_name(&name).is_some_and(folder.owns) {
             let _ = fs::remove_file(root.join(name));
         }
+    }
+}
+
+/// Returns the name that a partly written file is going to have, or `None` for any other file.
+pub(crate) fn complete_name(name: &str) -> Option<&str> {
+    let (complete, number) = name.split_once(PARTIAL_MARK)?;
+    number.parse::<u64>().is_ok().then_some(complete)
+}
+
+/// Describes the file at `path`, or returns `None` if there is no regular file.
+pub(super) fn file_object(path: &Path, name: &str) -> io::Result<Option<Object>> {
+    match fs::metadata(path) {
+        Ok(metadata) if metadata.is_file() => Ok(Some(Object {
+            name: name.to_owned(),
+            bytes: metadata.len(),
+            modified_at: metadata.modified()?,
+            is_archived: false,
+        })),
+        Err(error) if !is_absent(&error) => Err(error),
+        _ => Ok(None),
     }
 }
 
@@ -150,7 +170,7 @@ fn entries(directory: &Path) -> io::Result<Vec<String>> {
 }
 
 /// Returns `true` if a listed file has been deleted since, or is a link that leads nowhere.
-fn is_absent(error: &io::Error) -> bool {
+pub(super) fn is_absent(error: &io::Error) -> bool {
     is_one_of(error, &[Errno::NOENT, Errno::STALE, Errno::LOOP])
 }
 
