@@ -79,6 +79,16 @@ def test_a_backup_can_require_an_existing_target(tmp_path):
     assert render(tmp_path, values, "--set=backup.existing=true").count("--existing") == 1
 
 
+def test_a_new_target_and_the_cluster_to_restore_can_be_chosen(tmp_path):
+    values = "--set=backup.enabled=true,backup.claimName=a"
+    default = render(tmp_path, values)
+    assert ("--new-target" in default, "--cluster=" in default) == (False, False)
+    choices = "--set=backup.newTarget=true,backup.existing=true,backup.restoreCluster=1a2b3c4d"
+    chosen = render(tmp_path, values, choices)
+    flags = ("--new-target", "--existing", "- --cluster=1a2b3c4d\n")
+    assert [chosen.count(flag) for flag in flags] == [1, 0, 1]
+
+
 def test_the_pod_of_a_job_cannot_pass_for_a_node(tmp_path):
     label = r"--set=jobs.podLabels.app\.kubernetes\.io/component=node"
     assert render(tmp_path, label) == render(tmp_path)

@@ -112,8 +112,13 @@ backup:
   keep: 24
   keepDays: 7
   timeoutSeconds: 21600
-  # Set this after the first backup. A Job then fails if the target contains no backups.
+  # Once the cluster has a backup, a Job fails if the target contains none. To change the target, set
+  # this until the first backup has been written there.
+  newTarget: false
+  # Makes a Job fail on a target without backups even if the cluster has never been backed up.
   existing: false
+  # If several clusters have backups in the target, the ID of the one to restore, in quotes.
+  restoreCluster: ""
   # With authentication, a Secret whose key `credentials` holds, as the profile [default], an access
   # key that has the permission squorum:Backup. If this is empty, backups use the root key. A restore
   # always uses the root key. In a new cluster, backups fail until a restore brings back the key's user,
@@ -131,6 +136,11 @@ backup:
     # "path" puts the bucket in the URL's path, and "virtual" puts it in the host name. The default
     # is "path".
     addressingStyle: ""
+    # The server-side encryption that each upload requests: "AES256", "aws:kms" or "aws:kms:dsse".
+    # Set this if the bucket's policy requires the header.
+    encryption: ""
+    # The ID or ARN of the KMS key for server-side encryption.
+    kmsKey: ""
     # A Secret with the keys SQUORUM_S3_ACCESS_KEY_ID and SQUORUM_S3_SECRET_ACCESS_KEY. If this is
     # empty, the standard AWS credential chain is used, which includes the pod's IAM role.
     secretName: ""

@@ -13,7 +13,7 @@ env: {{- include "squorum.jobConnection" . | nindent 2 }}
   - {name: AWS_SHARED_CREDENTIALS_FILE, value: /etc/squorum/credentials}
   {{- end }}
   {{- if $s3.url }}
-  {{- range $name, $value := dict "ENDPOINT" $s3.endpoint "REGION" $s3.region "ADDRESSING_STYLE" $s3.addressingStyle }}
+  {{- range $name, $value := dict "ENDPOINT" $s3.endpoint "REGION" $s3.region "ADDRESSING_STYLE" $s3.addressingStyle "ENCRYPTION" $s3.encryption "KMS_KEY" $s3.kmsKey }}
   {{- if $value }}
   - {name: SQUORUM_S3_{{ $name }}, value: {{ quote $value }}}
   {{- end }}
@@ -47,7 +47,7 @@ volumes: {{- include "squorum.jobFiles" . | nindent 2 }}
 initContainers:
   {{- range list "create" "verify" }}
   - name: {{ . }}
-    args: [backup, {{ . }}, {{ $target }}{{ if and (eq . "create") $.Values.backup.existing }}, --existing{{ end }}]
+    args: [backup, {{ . }}, {{ $target }}{{ if eq . "create" }}{{ if $.Values.backup.newTarget }}, --new-target{{ else if $.Values.backup.existing }}, --existing{{ end }}{{ end }}]
     {{- include "squorum.backupContainer" $ | nindent 4 }}
   {{- end }}
 containers:
@@ -64,6 +64,9 @@ containers:
       - backup
       - restore
       - {{ include "squorum.backupTarget" . }}
+      {{- with .Values.backup.restoreCluster }}
+      - --cluster={{ . }}
+      {{- end }}
       # No pod is ready during a restore, so the admin Service has no endpoints.
       - --admin={{ include "squorum.scheme" . }}://{{ include "squorum.name" . }}-0.{{ include "squorum.peersDomain" . }}:9325
     {{- include "squorum.backupContainer" . | nindent 4 }}
