@@ -1,15 +1,18 @@
 """An S3 server on loopback that has one bucket, verifies signatures, and imitates a `Service`."""
 
 import base64
+import calendar
 import contextlib
 import hashlib
 import http.server
 import re
+import ssl
 import threading
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from email.utils import formatdate
+from pathlib import Path
 from urllib.parse import parse_qsl, quote, quote_plus, unquote
 from xml.sax.saxutils import escape, unescape
 
@@ -23,6 +26,7 @@ from squorum_tests.backup.services import Response, Service, error
 VIRTUAL_HOST = f"{BUCKET}.localhost"
 # A service may return fewer keys than the client asks for. Short pages test the continuation.
 PAGE_KEYS = 5
+SKEW_SECONDS_MAX = 15 * 60
 AUTHORIZATION = re.compile(
     r"AWS4-HMAC-SHA256 Credential=(?P<key>[^/]+)/\d{8}/(?P<region>[^/]+)/s3/aws4_request, ?"
     r"SignedHeaders=(?P<headers>[^,]+), ?Signature=(?P<signature>\w+)"
@@ -60,19 +64,30 @@ class Object:
 
 
 class FakeS3:
-    """Use it as a context manager. `base_path` is the path of the endpoint's URL."""
+    """Use it as a context manager.
 
-    def __init__(self, service: Service, base_path: str = ""):
+    `base_path` is the path of the endpoint's URL. `tls` is a directory from `make_certificates`.
+    """
+
+    def __init__(self, service: Service, base_path: str = "", tls: Path | None = None):
         self.service = service
         self.base_path = base_path
         self.objects: dict[str, Object] = {}
         # The bucket's default retention period, or 0 if it has none.
         self.retention_seconds = 0
+        # How far the service's clock is ahead of the real time.
+        self.clock_offset_seconds = 0
+        # The headers that the bucket's policy requires in an upload.
+        self.required_headers: dict[str, str] = {}
         # Replaces the function that serves a request. It can return `None` to close the connection.
         self.handle: Callable[[Request], Response | None] = self.serve
         self._lock = threading.Lock()
         self._server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), _Handler)
         self._server.socket.listen(128)
+        if tls is not None:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(tls / "node.pem", tls / "node-key.pem")
+            self._server.socket = context.wrap_socket(self._server.socket, server_side=True)
         self._server.s3 = self  # type: ignore[attr-defined]
         self.port = self._server.server_port
 
@@ -117,6 +132,8 @@ class FakeS3:
             return refusal
         if bucket != BUCKET:
             return error(404, "NoSuchBucket")
+        if "x-id" in request.query and not self.service.ignores_unknown_parameters:
+            return error(400, "InvalidArgument")
         with self._lock:
             match request.method, bool(key):
                 case "GET", False if request.query.get("list-type") == "2":
@@ -137,6 +154,9 @@ class FakeS3:
             return error(403, "InvalidAccessKeyId")
         if found["region"] != self.service.region and self.service.wrong_region:
             return self.service.wrong_region
+        signed_at = calendar.timegm(time.strptime(request.headers["x-amz-date"], "%Y%m%dT%H%M%SZ"))
+        if abs(time.time() + self.clock_offset_seconds - signed_at) > SKEW_SECONDS_MAX:
+            return error(403, "RequestTimeTooSkewed")
         signed = {name: request.headers[name] for name in found["headers"].split(";")}
         required = {name for name in request.headers if name.startswith(("host", "x-amz-"))}
         if not required | {"x-amz-content-sha256"} <= signed.keys():
@@ -169,7 +189,8 @@ class FakeS3:
             token = base64.b64encode(f">>>{page[-1]}".encode()).decode()
             text += f"<NextContinuationToken>{token}</NextContinuationToken>"
         for name in page:
-            text += _entry(quote_plus(name, "/") if is_encoded else _xml(name), entries[name])
+            shown = quote_plus(name, "/") if is_encoded else _xml(name)
+            text += _entry(shown, entries[name], self.clock_offset_seconds)
         text += "<EncodingType>url</EncodingType>" if is_encoded else ""
         return _document("ListBucketResult", text)
 
@@ -178,7 +199,7 @@ class FakeS3:
             return error(404, "NoSuchKey")
         if not stored.is_readable:
             return error(403, "InvalidObjectState", "The object is archived.")
-        modified = formatdate(stored.modified_at, usegmt=True)
+        modified = formatdate(stored.modified_at + self.clock_offset_seconds, usegmt=True)
         return Response(200, stored.body, {"ETag": stored.etag, "Last-Modified": modified})
 
     def _put(self, key: str, request: Request) -> Response:
@@ -188,6 +209,8 @@ class FakeS3:
         sha256 = hashlib.sha256(body).hexdigest()
         if "content-length" not in headers:
             return error(411, "MissingContentLength")
+        if not self.required_headers.items() <= headers.items():
+            return error(403, "AccessDenied")
         if has_checksum and not self.service.has_checksum_headers:
             return error(400, "InvalidArgument", "The service has no x-amz-checksum headers.")
         if self._has_object_lock() and not has_checksum and "content-md5" not in headers:
@@ -231,10 +254,11 @@ def _xml(text: str) -> str:
     return re.sub("[\x00-\x1f]", lambda found: f"&#x{ord(found[0]):x};", escape(text))
 
 
-def _entry(name: str, stored: Object | None) -> str:
+def _entry(name: str, stored: Object | None, clock_offset_seconds: int) -> str:
     if stored is None:
         return f"<CommonPrefixes><Prefix>{name}</Prefix></CommonPrefixes>"
-    modified = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime(stored.modified_at))
+    modified_at = time.gmtime(stored.modified_at + clock_offset_seconds)
+    modified = time.strftime("%Y-%m-%dT%H:%M:%S.000Z", modified_at)
     return (
         f"<Contents><Key>{name}</Key><LastModified>{modified}</LastModified>"
         f"<ETag>{stored.etag}</ETag><Size>{len(stored.body)}</Size>"
@@ -254,7 +278,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
 
     def handle(self) -> None:
         # A command that fails or is killed abandons its other requests.
-        with contextlib.suppress(ConnectionError):
+        with contextlib.suppress(ConnectionError, ssl.SSLError):
             super().handle()
 
     def respond(self) -> None:
@@ -267,13 +291,25 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         if response is None:
             self.close_connection = True
             return
-        self.send_response(response.status)
+        if response.delivery != "unanswered":
+            self.send(response, time.time() + s3.clock_offset_seconds)
+        if response.delivery in ("unanswered", "stalled"):
+            # This returns when the client gives up.
+            self.rfile.read()
+        if response.delivery != "complete":
+            self.close_connection = True
+
+    def send(self, response: Response, now: float) -> None:
+        self.send_response_only(response.status)
+        self.send_header("Date", formatdate(now, usegmt=True))
         for name, value in response.headers.items():
             self.send_header(name, value)
-        self.send_header("Content-Length", str(len(response.body)))
+        if response.delivery != "cut off without a length":
+            self.send_header("Content-Length", str(len(response.body)))
         self.end_headers()
+        length = len(response.body) // (1 if response.delivery == "complete" else 2)
         if self.command != "HEAD":
-            self.wfile.write(response.body)
+            self.wfile.write(response.body[:length])
 
     do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = respond
 

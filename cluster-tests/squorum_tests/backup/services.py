@@ -4,7 +4,11 @@ The statuses and error codes are those of the services. The messages are not.
 """
 
 from dataclasses import dataclass, field
+from typing import Literal
 from xml.sax.saxutils import escape
+
+# A body that is cut off or stalled ends in its middle.
+Delivery = Literal["complete", "unanswered", "stalled", "cut off", "cut off without a length"]
 
 
 @dataclass(frozen=True)
@@ -12,6 +16,7 @@ class Response:
     status: int
     body: bytes = b""
     headers: dict[str, str] = field(default_factory=dict)
+    delivery: Delivery = "complete"
 
 
 def error(
@@ -48,6 +53,7 @@ class Service:
     has_delete_objects: bool = True
     has_checksum_headers: bool = True
     can_delete_missing_objects: bool = True
+    ignores_unknown_parameters: bool = True
 
 
 S3 = Service(
@@ -69,6 +75,7 @@ GCS = Service(
     has_delete_objects=False,
     has_checksum_headers=False,
     can_delete_missing_objects=False,
+    ignores_unknown_parameters=False,
 )
 R2 = Service(
     "r2",

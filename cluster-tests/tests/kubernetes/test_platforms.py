@@ -88,9 +88,12 @@ def test_only_backups_and_restores_get_the_role(tmp_path):
 
 
 def test_every_backup_command_gets_the_s3_settings(tmp_path):
-    found = jobs(render(tmp_path, "backup-ca.yaml", backup={"s3": {"addressingStyle": "virtual"}}))
+    s3 = {"addressingStyle": "virtual", "encryption": "aws:kms", "kmsKey": "alias/backups"}
+    found = jobs(render(tmp_path, "backup-ca.yaml", backup={"s3": s3}))
     for container in containers(found["backup"]) + containers(found["restore"]):
         assert variables(container)["SQUORUM_S3_ADDRESSING_STYLE"] == "virtual"
+        assert variables(container)["SQUORUM_S3_ENCRYPTION"] == "aws:kms"
+        assert variables(container)["SQUORUM_S3_KMS_KEY"] == "alias/backups"
         directory = container["volumeMounts"][-1]["mountPath"]
         assert variables(container)["SQUORUM_S3_CA"] == f"{directory}/ca.crt"
         assert "--existing" not in container["args"]

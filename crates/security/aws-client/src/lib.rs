@@ -20,7 +20,7 @@ pub use self::profiles::{Profiles, ProfilesError, expand_home, variable};
 pub use self::transport::{Transport, TransportError};
 pub use self::user_credentials::{
     ProfileCredentialsError, environment_credentials, process_credentials, profile_credentials,
-    user_region,
+    root_cause, user_region,
 };
 pub use self::web_identity::{WebIdentityError, web_identity_credentials};
 

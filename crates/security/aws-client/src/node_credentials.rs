@@ -1,4 +1,4 @@
-//! Loads the AWS credentials with which a node signs its calls to Lambda.
+//! Loads the AWS credentials with which a node signs its calls to Lambda, and a backup its calls to S3.
 
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -26,6 +26,7 @@ const LOAD_TIMEOUT: Duration = Duration::from_secs(30);
 /// A cache of the credentials from the standard AWS provider chain.
 #[derive(Debug, Default)]
 pub struct NodeCredentials {
+    transport: Transport,
     cached: Arc<Mutex<Option<Loaded>>>,
     /// Held during a load, so that concurrent callers share it.
     loading: Arc<tokio::sync::Mutex<()>>,
@@ -39,6 +40,14 @@ struct Loaded {
 }
 
 impl NodeCredentials {
+    /// Returns an empty cache whose providers use `transport`.
+    pub fn new(transport: Transport) -> NodeCredentials {
+        NodeCredentials {
+            transport,
+            ..NodeCredentials::default()
+        }
+    }
+
     /// Returns the credentials, or a description of why they cannot be loaded. `region` is used to
     /// reach STS if a role has to be assumed.
     pub async fn get(&self, region: &str) -> Result<Credentials, String> {
@@ -48,8 +57,9 @@ impl NodeCredentials {
                 return loaded.result;
             }
             let (cached, region) = (Arc::clone(&self.cached), Region::new(region.to_owned()));
+            let transport = self.transport.clone();
             let task = tokio::spawn(async move {
-                let result = timeout(LOAD_TIMEOUT, Box::pin(load(region))).await;
+                let result = timeout(LOAD_TIMEOUT, Box::pin(load(region, transport))).await;
                 let result = result.unwrap_or_else(|_| Err("the provider timed out".to_owned()));
                 *cached.lock() = Some(Loaded {
                     result: result.clone(),
@@ -82,8 +92,8 @@ impl Loaded {
     }
 }
 
-async fn load(region: Region) -> Result<Credentials, String> {
-    let mut loader = config_loader(Transport::default()).region(region);
+async fn load(region: Region, transport: Transport) -> Result<Credentials, String> {
+    let mut loader = config_loader(transport).region(region);
     // If the profiles cannot be read, the SDK reports the error in case it needs them.
     if let Ok(profiles) = Profiles::load() {
         loader = loader.profile_files(profiles.sdk_files());

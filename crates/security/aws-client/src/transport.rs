@@ -4,7 +4,7 @@ use std::error::Error;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use crate::http_client::{Address, ExchangeError, exchange};
+use crate::http_client::{Address, ExchangeError, ProxySettings, default_port, exchange};
 use aws_smithy_runtime_api::client::http::{
     HttpClient, HttpConnector, HttpConnectorFuture, HttpConnectorSettings, SharedHttpConnector,
 };
@@ -26,7 +26,7 @@ const RESPONSE_BYTES_MAX: usize = 256 * 1024;
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// An HTTP client for the SDK that opens a new connection for each request. By default it trusts
-/// the system's CAs.
+/// the system's CAs and uses no proxy.
 #[derive(Clone, Debug, Default)]
 pub struct Transport {
     /// The TLS configuration. It is loaded on first use, so that plain HTTP works on a system
@@ -34,6 +34,9 @@ pub struct Transport {
     tls: Arc<OnceLock<Arc<ClientConfig>>>,
     /// If set, all requests are sent to this address regardless of their URL.
     destination: Option<Address>,
+    proxies: Arc<ProxySettings>,
+    /// Maximum size of a response to the SDK, if it is not [`RESPONSE_BYTES_MAX`].
+    response_bytes_max: Option<usize>,
 }
 
 impl Transport {
@@ -41,8 +44,20 @@ impl Transport {
     pub fn with_tls(tls: Arc<ClientConfig>) -> Transport {
         Transport {
             tls: Arc::new(OnceLock::from(tls)),
-            destination: None,
+            ..Transport::default()
         }
+    }
+
+    /// Returns a transport that honors `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. It still reaches
+    /// loopback addresses and metadata services directly.
+    pub fn with_proxy_from_environment(mut self) -> Transport {
+        self.proxies = Arc::new(ProxySettings::from_environment());
+        self
+    }
+
+    pub fn with_response_bytes_max(mut self, bytes: usize) -> Transport {
+        self.response_bytes_max = Some(bytes);
+        self
     }
 
     /// Returns a transport that connects only to `destination`.
@@ -61,7 +76,8 @@ impl Transport {
 
     async fn send(&self, request: HttpRequest) -> Result<HttpResponse, ConnectorError> {
         let request = buffered(request).map_err(ConnectorError::user)?;
-        let response = self.request(request, RESPONSE_BYTES_MAX).await;
+        let bytes_max = self.response_bytes_max.unwrap_or(RESPONSE_BYTES_MAX);
+        let response = self.request(request, bytes_max).await;
         let response = response.map_err(|error| match error {
             TransportError::Invalid(error) => ConnectorError::user(error),
             TransportError::Exchange(error) => ConnectorError::io(error.to_string().into()),
@@ -85,15 +101,24 @@ impl Transport {
             request.headers_mut().insert(HOST, host);
         }
         let address = self.destination.clone().unwrap_or(address);
-        let tls = address.is_encrypted.then(|| self.tls()).transpose();
+        let proxy = self.proxies.proxy_for(&address);
+        let proxy = proxy.map_err(|error| TransportError::Invalid(error.into()))?;
+        let is_proxy_encrypted = proxy.as_ref().is_some_and(|it| it.address.is_encrypted);
+        let is_encrypted = address.is_encrypted || is_proxy_encrypted;
+        let tls = is_encrypted.then(|| self.tls()).transpose();
         let tls = tls.map_err(|error| TransportError::Invalid(error.into()))?;
-        Ok(exchange(&address, tls, request, response_bytes_max).await?)
+        Ok(match proxy {
+            Some(proxy) => {
+                Box::pin(proxy.exchange(&address, tls, request, response_bytes_max)).await?
+            }
+            None => exchange(&address, tls, request, response_bytes_max).await?,
+        })
     }
 }
 
 #[derive(Debug, thiserror::Error)]
 pub enum TransportError {
-    /// The request was not sent, because its URI or the CA certificates are invalid.
+    /// The request was not sent, because its URI, the proxy or the CA certificates are invalid.
     #[error("{0}")]
     Invalid(BoxError),
     #[error(transparent)]
@@ -112,7 +137,6 @@ fn split(request: Request<Bytes>) -> Result<(Address, Request<Bytes>), BoxError>
     let (mut head, body) = request.into_parts();
     let scheme = head.uri.scheme_str().unwrap_or_default();
     let authority = head.uri.authority().ok_or("the URL has no host")?;
-    let default_port = |is_encrypted| if is_encrypted { 443 } else { 80 };
     let address = Address::parse(&format!("{scheme}://{authority}"), default_port)
         .ok_or("the URL must start with http:// or https://")?;
     // Leave the default port out of the `Host` header, because the SigV4 signature is computed

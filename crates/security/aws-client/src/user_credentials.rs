@@ -129,7 +129,7 @@ pub(crate) async fn provide(
 
 /// Returns the message of the innermost error. The SDK wraps the useful message in several generic
 /// errors.
-pub(crate) fn root_cause(error: &(dyn Error + 'static)) -> String {
+pub fn root_cause(error: &(dyn Error + 'static)) -> String {
     let chain = std::iter::successors(Some(error), |error| (*error).source());
     let cause = chain.last().unwrap_or(error);
     let message = cause.downcast_ref().and_then(ErrorMetadata::message);

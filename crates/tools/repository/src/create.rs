@@ -96,10 +96,9 @@ pub fn create(
     manifest::check_size(&manifest, file.len()).map_err(RepositoryError::other)?;
     let id = BackupId::new(Timestamp(manifest.taken_at_ms), &file);
     let written_bytes = writer.written_bytes + file.len() as u64;
-    lock.check()?;
-    repository
-        .runtime
-        .block_on(repository.objects.put(&manifest_path(&id), file))?;
+    let path = manifest_path(&id);
+    let write = lock.guard(repository.objects.put(&path, file));
+    repository.runtime.block_on(write)?;
     Ok(Created {
         id,
         manifest,

@@ -33,7 +33,7 @@ pub use self::repository::Repository;
 pub use self::restore::{Destination, load, read_outline};
 pub use self::retention::Retention;
 pub use self::source::{Capture, ChunkPage, LocalSource, Source};
-pub use self::store::{AddressingStyle, S3Keys, S3Options};
+pub use self::store::{AddressingStyle, S3Encryption, S3Keys, S3Options};
 pub use self::verify::verify;
 
 /// Receives updates from a long operation.

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant, SystemTime};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::task::JoinHandle;
-use tokio::time::timeout;
+use tokio::time::{MissedTickBehavior, interval_at, timeout};
 
 use crate::store::{Folder, Objects};
 use crate::{Progress, Repository, RepositoryError};
@@ -27,6 +27,7 @@ const LOCKS: Folder = Folder {
 const RELEASED: &str = "released-";
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(15);
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(10);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// A holder stops if it has not renewed its lock for this long, which is well before it expires.
 const VALID_FOR: Duration = Duration::from_secs(60);
 const EXPIRES_AFTER: Duration = Duration::from_secs(120);
@@ -68,6 +69,8 @@ fn key(object: &str) -> String {
 /// A lock on a repository, which is released when it is dropped.
 pub(crate) struct Lock<'a> {
     repository: &'a Repository,
+    /// The repository's objects, with timeouts that leave room for retries while the lock is valid.
+    objects: Objects,
     progress: &'a dyn Progress,
     name: String,
     state: Arc<Mutex<State>>,
@@ -96,7 +99,7 @@ impl<'a> Lock<'a> {
         loop {
             let lock = Lock::write(repository, purpose, progress)?;
             let Some(other) = lock.conflict(purpose)? else {
-                return Ok(lock);
+                return lock.check().map(|()| lock);
             };
             drop(lock);
             let error = RepositoryError::Locked(repository.location().to_string(), other.name());
@@ -116,16 +119,27 @@ impl<'a> Lock<'a> {
         purpose: Purpose,
         progress: &'a dyn Progress,
     ) -> Result<Lock<'a>, RepositoryError> {
-        let Repository { objects, runtime } = repository;
+        let (objects, runtime) = (
+            repository.objects.with_short_timeouts(),
+            &repository.runtime,
+        );
+        let first_renewal_at = Instant::now() + RENEWAL_INTERVAL;
         let name = format!("{}-{:016x}", purpose.name(), rand::random::<u64>());
         let state = Arc::new(Mutex::new(State {
             renewed_at: Some(SystemTime::now()),
             keys: vec![key(&name)],
         }));
         runtime.block_on(objects.put(&key(&name), Bytes::new()))?;
+        let renewals = renew(
+            objects.clone(),
+            key(&name),
+            first_renewal_at,
+            Arc::clone(&state),
+        );
         Ok(Lock {
-            renewals: runtime.spawn(renew(objects.clone(), key(&name), Arc::clone(&state))),
+            renewals: runtime.spawn(renewals),
             repository,
+            objects,
             progress,
             name,
             state,
@@ -134,7 +148,7 @@ impl<'a> Lock<'a> {
 
     /// Returns the purpose of a live lock that excludes this one. Deletes expired locks.
     fn conflict(&self, purpose: Purpose) -> Result<Option<Purpose>, RepositoryError> {
-        let Repository { objects, runtime } = self.repository;
+        let (objects, runtime) = (&self.objects, &self.repository.runtime);
         let mut locks = runtime.block_on(objects.list(LOCKS))?;
         let unlisted = || {
             let reason = "the target does not list the object that was just written";
@@ -161,10 +175,25 @@ impl<'a> Lock<'a> {
     }
 
     /// Fails unless the lock has been held without interruption.
-    pub(crate) fn check(&self) -> Result<(), RepositoryError> {
+    fn check(&self) -> Result<(), RepositoryError> {
         match is_valid(self.state.lock().renewed_at) {
             true => Ok(()),
             false => Err(self.lost()),
+        }
+    }
+
+    /// Makes a change that is safe only under the lock. Its retries can outlast the lock, so it is
+    /// abandoned as soon as the lock is lost.
+    pub(crate) async fn guard<T>(
+        &self,
+        change: impl Future<Output = Result<T, RepositoryError>>,
+    ) -> Result<T, RepositoryError> {
+        let mut change = Box::pin(change);
+        loop {
+            self.check()?;
+            if let Ok(result) = timeout(CHECK_INTERVAL, &mut change).await {
+                return result;
+            }
         }
     }
 
@@ -173,9 +202,12 @@ impl<'a> Lock<'a> {
     }
 }
 
-async fn renew(objects: Objects, key: String, state: Arc<Mutex<State>>) {
+async fn renew(objects: Objects, key: String, first_at: Instant, state: Arc<Mutex<State>>) {
+    // A write counts from its start, so one that needed retries is followed by the next at once.
+    let mut ticks = interval_at(first_at.into(), RENEWAL_INTERVAL);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     while state.lock().renewed_at.is_some() {
-        tokio::time::sleep(RENEWAL_INTERVAL).await;
+        ticks.tick().await;
         let started_at = SystemTime::now();
         let mut written = objects.write(&key, Bytes::new()).await;
         if let Err(RepositoryError::Retained { .. }) = written {
@@ -193,7 +225,7 @@ async fn renew(objects: Objects, key: String, state: Arc<Mutex<State>>) {
 impl Drop for Lock<'_> {
     fn drop(&mut self) {
         self.renewals.abort();
-        let Repository { objects, runtime } = self.repository;
+        let (objects, runtime) = (&self.objects, &self.repository.runtime);
         let (keys, marker) = (
             self.state.lock().keys.clone(),
             key(&format!("{RELEASED}{}", self.name)),

@@ -104,10 +104,7 @@ fn carry_out(
         pruned.retained.push(id);
     }
     progress.start(plan.unused.len() as u64);
-    let delete = async |digest| {
-        lock.check()?;
-        objects.delete(&chunk_path(digest)).await
-    };
+    let delete = async |digest| lock.guard(objects.delete(&chunk_path(digest))).await;
     let mut deletions = stream::iter(plan.unused)
         .map(|(digest, chunk)| delete(digest).map(move |result| (result, chunk.bytes)))
         .buffer_unordered(DELETIONS_MAX);

@@ -1,6 +1,7 @@
 //! A minimal HTTP client. The caller is responsible for timeouts and for reusing connections.
 
 mod dial;
+mod proxy;
 mod spelling;
 
 use std::fmt;
@@ -22,6 +23,7 @@ use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::ServerName;
 
 pub use self::dial::connect_to_any;
+pub(crate) use self::proxy::ProxySettings;
 pub use self::spelling::spelled_headers;
 
 /// The scheme, host and port of an HTTP or HTTPS server.
@@ -84,6 +86,10 @@ impl fmt::Display for Address {
     }
 }
 
+pub(crate) fn default_port(is_encrypted: bool) -> u16 {
+    if is_encrypted { 443 } else { 80 }
+}
+
 /// An error that prevented an HTTP response from being received.
 #[derive(Debug, Error)]
 pub enum ExchangeError {
@@ -105,8 +111,27 @@ pub async fn exchange(
     request: Request<Bytes>,
     response_bytes_max: usize,
 ) -> Result<Response<Bytes>, ExchangeError> {
+    exchange_over(connect(address, tls).await?, request, response_bytes_max).await
+}
+
+async fn connect(
+    address: &Address,
+    tls: Option<Arc<ClientConfig>>,
+) -> Result<Box<dyn Stream>, ExchangeError> {
     let stream = dial::dial(address.name(), address.port).await;
-    let stream = secure(stream.map_err(ExchangeError::Connect)?, address, tls).await?;
+    secure(
+        Box::new(stream.map_err(ExchangeError::Connect)?),
+        address,
+        tls,
+    )
+    .await
+}
+
+async fn exchange_over(
+    stream: Box<dyn Stream>,
+    request: Request<Bytes>,
+    response_bytes_max: usize,
+) -> Result<Response<Bytes>, ExchangeError> {
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream))
         .await
         .map_err(ExchangeError::ConnectionLost)?;
@@ -139,7 +164,7 @@ impl Connection {
         };
         let stream = stream.map_err(ExchangeError::Connect)?;
         stream.set_nodelay(true).map_err(ExchangeError::Connect)?;
-        let stream = TokioIo::new(secure(stream, address, tls).await?);
+        let stream = TokioIo::new(secure(Box::new(stream), address, tls).await?);
         let (sender, connection) = http1::handshake(stream)
             .await
             .map_err(ExchangeError::ConnectionLost)?;
@@ -194,12 +219,12 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
 /// Performs the TLS handshake if the address requires one.
 async fn secure(
-    stream: TcpStream,
+    stream: Box<dyn Stream>,
     address: &Address,
     tls: Option<Arc<ClientConfig>>,
 ) -> Result<Box<dyn Stream>, ExchangeError> {
     if !address.is_encrypted {
-        return Ok(Box::new(stream));
+        return Ok(stream);
     }
     let failed = |error| ExchangeError::Tls(io::Error::other(error));
     let tls = tls.ok_or_else(|| ExchangeError::Tls(io::ErrorKind::Unsupported.into()))?;

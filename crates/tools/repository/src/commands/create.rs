@@ -130,7 +130,8 @@ fn write(
     progress: &dyn Progress,
 ) -> Result<Created, Failure> {
     let location = &arguments.target;
-    let is_unexpected = !arguments.new_target && target::is_new(location, s3)?;
+    // The target is listed in any case, so that wrong settings are not reported as a failure to lock.
+    let is_unexpected = target::is_new(location, s3)? && !arguments.new_target;
     if is_unexpected && arguments.existing {
         let remedy = "omit --existing to create the first backup";
         return Err(target::refusal(location, remedy));

@@ -7,8 +7,7 @@ use squorum_aws_client::{Transport, variable};
 use squorum_tls::client_config;
 
 use super::Failure;
-use crate::store::S3Encryption;
-use crate::{AddressingStyle, Location, Repository, S3Keys, S3Options};
+use crate::{AddressingStyle, Location, Repository, S3Encryption, S3Keys, S3Options};
 
 const HEADING: &str = "S3 options";
 

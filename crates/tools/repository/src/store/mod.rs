@@ -2,6 +2,7 @@
 
 mod directory;
 mod s3;
+mod tree;
 
 use std::io;
 use std::sync::Arc;
@@ -12,9 +13,9 @@ use squorum_backup::FormatError;
 use tokio::task::spawn_blocking;
 
 use self::directory::Directory;
-pub(crate) use self::directory::{create_directory, remove_partial_files};
+pub(crate) use self::directory::{complete_name, create_directory, remove_partial_files};
 use self::s3::Bucket;
-pub use self::s3::{AddressingStyle, S3Keys, S3Options};
+pub use self::s3::{AddressingStyle, S3Encryption, S3Keys, S3Options};
 use crate::{Location, RepositoryError};
 
 /// Asynchronous access to a repository's objects, with errors that name them. Cheap to clone.
@@ -65,6 +66,7 @@ enum StoreError {
     TooLarge,
     /// The store refuses to delete or replace the object.
     Retained(String),
+    Denied(String),
     Other(String),
 }
 
@@ -90,6 +92,15 @@ impl Objects {
         })
     }
 
+    /// Returns a handle for small and urgent requests, which soon repeats an unanswered one.
+    pub(crate) fn with_short_timeouts(&self) -> Objects {
+        let mut objects = self.clone();
+        if let Store::Bucket(bucket) = &mut objects.store {
+            *bucket = Arc::new(bucket.with_short_timeouts());
+        }
+        objects
+    }
+
     pub(crate) fn name(&self, key: &str) -> String {
         format!("{}/{key}", self.location)
     }
@@ -102,6 +113,33 @@ impl Objects {
             Store::Bucket(bucket) => bucket.list(folder).await,
         };
         listed.map_err(|error| self.error("list", folder.name, error))
+    }
+
+    /// Returns the objects at any depth whose paths within the target satisfy `is_wanted`. In a
+    /// directory, links are followed only below `own_folder`, and any other directory is skipped if it
+    /// is not readable.
+    pub(crate) async fn search(
+        &self,
+        own_folder: &str,
+        is_wanted: fn(&str) -> bool,
+    ) -> Result<Vec<Object>, RepositoryError> {
+        let found = match &self.store {
+            Store::Directory(directory) => {
+                blocking(directory, own_folder, move |it, own| {
+                    it.search(own, is_wanted)
+                })
+                .await
+            }
+            Store::Bucket(bucket) => {
+                let root = Folder {
+                    name: "",
+                    is_divided: true,
+                    owns: is_wanted,
+                };
+                bucket.list(root).await
+            }
+        };
+        found.map_err(|error| self.error("list", "", error))
     }
 
     pub(crate) async fn get(&self, key: &str, bytes_max: usize) -> Result<Bytes, RepositoryError> {
@@ -170,7 +208,9 @@ impl Objects {
                 path,
                 reason,
             },
-            StoreError::Other(reason) => RepositoryError::access(action, path, reason),
+            StoreError::Denied(reason) | StoreError::Other(reason) => {
+                RepositoryError::access(action, path, reason)
+            }
         }
     }
 }

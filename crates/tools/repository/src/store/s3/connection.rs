@@ -1,252 +1,149 @@
-//! Addresses, signs and retries the requests for one bucket.
+//! Configures the SDK's client, and sends requests with it.
 
-use std::fmt;
+use std::error::Error;
 use std::net::IpAddr;
-use std::time::{Duration, SystemTime};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
-use aws_credential_types::Credentials;
-use aws_sigv4::http_request::{
-    PayloadChecksumKind, PercentEncodingMode, SignableBody, SignableRequest, SigningSettings,
-    UriPathNormalizationMode, sign,
+use aws_sdk_s3::Client;
+use aws_sdk_s3::config::retry::{RetryConfig, RetryPartition, TokenBucket};
+use aws_sdk_s3::config::timeout::TimeoutConfig;
+use aws_sdk_s3::config::{
+    BehaviorVersion, Builder, IdentityCache, Region, RequestChecksumCalculation,
+    ResponseChecksumValidation, StalledStreamProtectionConfig,
 };
-use aws_sigv4::sign::v4::SigningParams;
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
-use bytes::Bytes;
-use clap::ValueEnum;
-use http::header::{CONTENT_LENGTH, HOST, RETRY_AFTER};
-use http::{Method, Request, Response};
-use md5::{Digest, Md5};
-use squorum_aws_client::{NodeCredentials, Transport, TransportError, variable};
+use aws_sdk_s3::error::{ProvideErrorMetadata, SdkError};
 use squorum_client::Address;
-use tokio::time::{Instant, sleep, timeout};
 
-use super::failure::{Failure, interpret};
+use super::compatibility::Subject;
+use super::credentials::Provider;
+use super::failure::explain;
+use super::retry::Classifier;
+use super::{AddressingStyle, S3Options};
 use crate::store::StoreError;
 
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
-/// Time for which a request is repeated while the service throttles it or reports a temporary error.
-const RETRY_FOR: Duration = Duration::from_secs(60);
-/// Number of attempts that may end without a response. A mistyped endpoint should fail quickly.
-const UNANSWERED_MAX: u32 = 6;
-const PAUSE_MIN: Duration = Duration::from_millis(100);
-const PAUSE_MAX: Duration = Duration::from_secs(8);
+const BACKOFF_INITIAL: Duration = Duration::from_millis(100);
+/// The time limit of [`Classifier`] normally ends the retries long before this.
+const ATTEMPTS_MAX: u32 = 200;
 /// Maximum size of a response. The largest objects are the manifests of very large backups.
-const RESPONSE_BYTES_MAX: usize = 256 << 20;
-/// Number of times to ask for credentials. Each attempt waits for up to a second.
-const CREDENTIAL_ATTEMPTS: usize = 10;
+const RESPONSE_BYTES_MAX: usize = squorum_backup::manifest::BYTES_MAX;
 
-type BoxError = Box<dyn std::error::Error + Send + Sync>;
-
-/// The connection settings of an S3 service.
-#[derive(Clone, Debug)]
-pub struct S3Options {
-    /// The URL of the service, or `None` for Amazon S3.
-    pub endpoint: Option<String>,
-    pub addressing_style: AddressingStyle,
-    pub region: String,
-    /// The credentials to use instead of the standard AWS provider chain.
-    pub keys: Option<S3Keys>,
-    pub transport: Transport,
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Timeouts {
+    attempt: Duration,
+    /// Maximum pause between two attempts, even if the service asks for more.
+    backoff_max: Duration,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum AddressingStyle {
-    /// In the path, as in https://s3.example.com/BUCKET
-    Path,
-    /// In the host name, as in https://BUCKET.s3.example.com
-    Virtual,
-}
-
-#[derive(Clone)]
-pub struct S3Keys {
-    pub access_key_id: String,
-    pub secret_access_key: String,
-    pub session_token: Option<String>,
-}
-
-impl fmt::Debug for S3Keys {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("S3Keys").field(&self.access_key_id).finish()
-    }
+impl Timeouts {
+    pub(super) const NORMAL: Timeouts = Timeouts {
+        attempt: Duration::from_secs(60),
+        backoff_max: Duration::from_secs(30),
+    };
+    pub(super) const SHORT: Timeouts = Timeouts {
+        attempt: Duration::from_secs(10),
+        backoff_max: Duration::from_secs(2),
+    };
 }
 
 #[derive(Debug)]
 pub(super) struct Connection {
-    options: S3Options,
-    /// The URL of the bucket, without a final slash.
-    url: String,
-    chain: NodeCredentials,
+    pub(super) client: Client,
+    credentials: Provider,
+    /// The name of the service in error messages.
+    service: String,
+    /// Whether any request has succeeded.
+    is_proven: AtomicBool,
 }
 
 impl Connection {
-    pub(super) fn new(bucket: &str, options: &S3Options) -> Result<Connection, String> {
-        let S3Options { region, .. } = options;
-        let country = if region.starts_with("cn-") { ".cn" } else { "" };
-        let amazon = || format!("https://s3.{region}.amazonaws.com{country}");
-        let endpoint = options.endpoint.clone().unwrap_or_else(amazon);
+    /// The client ignores the SDK's settings in the environment and in profiles, because they may be
+    /// meant for the cluster.
+    pub(super) fn new(options: &S3Options) -> Result<Connection, String> {
+        let endpoint = options.endpoint.as_deref();
+        let endpoint = endpoint.map(|it| check_endpoint(it, options.addressing_style));
+        let endpoint = endpoint.transpose()?;
+        let credentials = Provider::new(options);
+        let transport = options.transport.clone().with_proxy_from_environment();
+        // The default quota would end the retries of a long backup that is throttled throughout.
+        let partition = RetryPartition::custom("backup").token_bucket(TokenBucket::unlimited());
+        let mut config = Builder::new()
+            .behavior_version(BehaviorVersion::latest())
+            .http_client(transport.with_response_bytes_max(RESPONSE_BYTES_MAX))
+            .region(Region::new(options.region.clone()))
+            .force_path_style(options.addressing_style == AddressingStyle::Path)
+            .credentials_provider(credentials.clone())
+            .identity_cache(IdentityCache::no_cache())
+            // Several services reject the SDK's default checksums.
+            .request_checksum_calculation(RequestChecksumCalculation::WhenRequired)
+            .response_checksum_validation(ResponseChecksumValidation::WhenRequired)
+            // The transport transfers whole bodies within the timeout of an attempt.
+            .stalled_stream_protection(StalledStreamProtectionConfig::disabled())
+            .retry_partition(partition.build());
+        config.set_endpoint_url(endpoint.clone());
         Ok(Connection {
-            url: bucket_url(&endpoint, bucket, options.addressing_style)?,
-            options: options.clone(),
-            chain: NodeCredentials::default(),
+            client: Client::from_conf(config.build()),
+            credentials,
+            service: endpoint.unwrap_or_else(|| format!("Amazon S3 in {}", options.region)),
+            is_proven: AtomicBool::new(false),
         })
     }
 
-    /// Sends a request until it succeeds or fails permanently. Every request is idempotent. `target`
-    /// is an encoded path or query string.
-    pub(super) async fn send(
+    /// Calls `send` with the settings for one request, which must be idempotent.
+    pub(super) async fn send<T, E, F>(
         &self,
-        method: Method,
-        target: &str,
-        body: Bytes,
-    ) -> Result<Response<Bytes>, StoreError> {
-        let (started_at, mut pause, mut unanswered) = (Instant::now(), PAUSE_MIN, 0);
-        loop {
-            let request = self.signed(&method, target, &body).await;
-            let request = request.map_err(|error| StoreError::Other(error.to_string()))?;
-            let response = self.options.transport.request(request, RESPONSE_BYTES_MAX);
-            let (reason, retry_after) = match timeout(REQUEST_TIMEOUT, response).await {
-                Ok(Ok(response)) if response.status().is_success() => return Ok(response),
-                Ok(Ok(response)) => match interpret(&response) {
-                    Failure::Permanent(error) => return Err(error),
-                    Failure::Temporary(reason) => (reason, Some(retry_after(&response))),
-                },
-                Ok(Err(error @ TransportError::Invalid(_))) => {
-                    return Err(StoreError::Other(error.to_string()));
-                }
-                Ok(Err(error)) => (format!("{}: {error}", self.url), None),
-                Err(_) => (format!("{} did not respond in time", self.url), None),
-            };
-            unanswered = if retry_after.is_some() {
-                0
-            } else {
-                unanswered + 1
-            };
-            let wait = pause.mul_f64(rand::random_range(0.5..1.0));
-            let wait = wait.max(retry_after.unwrap_or_default());
-            // A request that has timed out gets a second attempt.
-            let is_late = pause > PAUSE_MIN && started_at.elapsed() + wait > RETRY_FOR;
-            if is_late || unanswered == UNANSWERED_MAX {
-                return Err(StoreError::Other(reason));
-            }
-            sleep(wait).await;
-            pause = PAUSE_MAX.min(pause * 2);
-        }
+        subject: Subject,
+        timeouts: Timeouts,
+        send: impl FnOnce(Builder) -> F,
+    ) -> Result<T, StoreError>
+    where
+        E: ProvideErrorMetadata + Error + Send + Sync + 'static,
+        F: Future<Output = Result<T, SdkError<E>>>,
+    {
+        let response = Box::pin(send(self.settings::<E>(subject, timeouts)));
+        let output = response.await.map_err(|it| explain(&it, &self.service))?;
+        self.is_proven.store(true, Ordering::Relaxed);
+        Ok(output)
     }
 
-    async fn signed(
-        &self,
-        method: &Method,
-        target: &str,
-        body: &Bytes,
-    ) -> Result<Request<Bytes>, BoxError> {
-        let has_path = self.url.matches('/').count() > 2 || target.starts_with('/');
-        let url = format!("{}{}{target}", self.url, if has_path { "" } else { "/" });
-        let host = self.url.split('/').nth(2).unwrap_or_default();
-        let mut request = Request::builder()
-            .method(method)
-            .uri(&url)
-            .header(HOST, host);
-        if method == Method::PUT {
-            // Object Lock requires a checksum, and this is the only one that every service accepts.
-            let digest = STANDARD.encode(Md5::digest(body));
-            request = request.header("content-md5", digest);
-        }
-        let mut request = request.body(body.clone())?;
-
-        let mut settings = SigningSettings::default();
-        settings.percent_encoding_mode = PercentEncodingMode::Single;
-        settings.uri_path_normalization_mode = UriPathNormalizationMode::Disabled;
-        settings.payload_checksum_kind = PayloadChecksumKind::XAmzSha256;
-        let identity = self.credentials().await?.into();
-        let parameters = SigningParams::builder()
-            .identity(&identity)
-            .region(&self.options.region)
-            .name("s3")
-            .time(SystemTime::now())
-            .settings(settings)
-            .build()?;
-        let headers = request.headers().iter();
-        let headers = headers.filter_map(|(name, it)| Some((name.as_str(), it.to_str().ok()?)));
-        let signable =
-            SignableRequest::new(method.as_str(), &url, headers, SignableBody::Bytes(body))?;
-        let (instructions, _) = sign(signable, &parameters.into())?.into_parts();
-        for (name, value) in instructions.headers() {
-            let name = http::HeaderName::try_from(name)?;
-            request.headers_mut().insert(name, value.try_into()?);
-        }
-        if method == Method::PUT {
-            // The services require this header even for an empty body.
-            request
-                .headers_mut()
-                .insert(CONTENT_LENGTH, body.len().into());
-        }
-        Ok(request)
-    }
-
-    async fn credentials(&self) -> Result<Credentials, String> {
-        if let Some(keys) = self.options.keys.clone() {
-            let (id, secret) = (keys.access_key_id, keys.secret_access_key);
-            return Ok(Credentials::new(
-                id,
-                secret,
-                keys.session_token,
-                None,
-                "variables",
-            ));
-        }
-        let mut reason = String::new();
-        for _ in 0..CREDENTIAL_ATTEMPTS {
-            match self.chain.get(&self.options.region).await {
-                Ok(credentials) => return Ok(credentials),
-                Err(error) => reason = error,
-            }
-        }
-        let advice = match variable("AWS_WEB_IDENTITY_TOKEN_FILE") {
-            Some(file) => format!(
-                "check that the token file {file} exists, and that STS is reachable and trusted \
-                 (SSL_CERT_FILE names its CA)"
-            ),
-            None => "set SQUORUM_S3_ACCESS_KEY_ID and SQUORUM_S3_SECRET_ACCESS_KEY".to_owned(),
-        };
-        Err(format!(
-            "no credentials for S3 were found ({reason}); {advice}"
-        ))
+    fn settings<E>(&self, subject: Subject, timeouts: Timeouts) -> Builder
+    where
+        E: ProvideErrorMetadata + Error + Send + Sync + 'static,
+    {
+        let retries = RetryConfig::standard()
+            .with_max_attempts(ATTEMPTS_MAX)
+            .with_initial_backoff(BACKOFF_INITIAL)
+            .with_max_backoff(timeouts.backoff_max);
+        // The transport applies the read timeout to the whole exchange.
+        let timeout = TimeoutConfig::builder()
+            .disable_connect_timeout()
+            .read_timeout(timeouts.attempt);
+        let is_proven = self.is_proven.load(Ordering::Relaxed);
+        Builder::new()
+            .retry_config(retries)
+            .timeout_config(timeout.build())
+            .retry_classifier(Classifier::<E>::new(self.credentials.clone(), is_proven))
+            .interceptor(subject)
     }
 }
 
-fn retry_after(response: &Response<Bytes>) -> Duration {
-    let header = response.headers().get(RETRY_AFTER);
-    let seconds = header.and_then(|it| it.to_str().ok()?.parse().ok());
-    Duration::from_secs(seconds.unwrap_or(0)).min(RETRY_FOR / 2)
-}
-
-fn bucket_url(endpoint: &str, bucket: &str, style: AddressingStyle) -> Result<String, String> {
-    let invalid =
-        || format!("the S3 endpoint {endpoint} is not a URL such as https://s3.example.com");
+/// Returns the endpoint with a final slash, because the SDK appends the bucket directly to its path.
+fn check_endpoint(endpoint: &str, style: AddressingStyle) -> Result<String, String> {
     let path_start = endpoint.match_indices('/').nth(2).map(|(index, _)| index);
     let (origin, path) = endpoint.split_at(path_start.unwrap_or(endpoint.len()));
-    let default_port = |is_encrypted| if is_encrypted { 443 } else { 80 };
-    let address = Address::parse(origin, default_port).filter(|_| !path.contains(['?', '#', ' ']));
-    let address = address.ok_or_else(invalid)?;
-    let host = match address.port == default_port(address.is_encrypted) {
-        true => address.host.clone(),
-        false => address.authority(),
+    let Some(address) = Address::parse(origin, |_| 0).filter(|_| !path.contains(['?', '#', ' ']))
+    else {
+        return Err(format!(
+            "the S3 endpoint {endpoint} is not a URL such as https://s3.example.com"
+        ));
     };
-    let scheme = if address.is_encrypted {
-        "https"
-    } else {
-        "http"
-    };
-    let path = path.trim_end_matches('/');
-    match style {
-        AddressingStyle::Path => Ok(format!("{scheme}://{host}{path}/{bucket}")),
-        AddressingStyle::Virtual if address.name().parse::<IpAddr>().is_ok() => Err(format!(
+    if style == AddressingStyle::Virtual && address.name().parse::<IpAddr>().is_ok() {
+        return Err(format!(
             "--s3-addressing-style virtual needs a host name, but the endpoint {endpoint} has an IP \
              address"
-        )),
-        AddressingStyle::Virtual => Ok(format!("{scheme}://{bucket}.{host}{path}")),
+        ));
     }
+    Ok(format!("{}/", endpoint.trim_end_matches('/')))
 }
 
 #[cfg(test)]
@@ -255,20 +152,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_bucket_goes_into_the_path_or_the_host_name() {
-        for (endpoint, style, url) in [
-            ("https://s3.test:443/", Path, "https://s3.test/b"),
-            (
-                "http://[::1]:9000/v1/s3/",
-                Path,
-                "http://[::1]:9000/v1/s3/b",
-            ),
-            ("https://s3.test/v1", Virtual, "https://b.s3.test/v1"),
+    fn an_endpoint_is_a_url_that_may_have_a_path() {
+        for (endpoint, style) in [
+            ("https://s3.test:443/", Path),
+            ("http://[::1]:9000/v1/s3/", Path),
+            ("https://s3.test/v1", Virtual),
         ] {
-            assert_eq!(bucket_url(endpoint, "b", style).as_deref(), Ok(url));
+            assert!(check_endpoint(endpoint, style).is_ok(), "{endpoint}");
         }
         for endpoint in ["s3.test", "https://s3.test/?a", "http://127.0.0.1"] {
-            assert!(bucket_url(endpoint, "b", Virtual).is_err(), "{endpoint}");
+            assert!(check_endpoint(endpoint, Virtual).is_err(), "{endpoint}");
         }
     }
 }

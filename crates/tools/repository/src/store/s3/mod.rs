@@ -1,141 +1,193 @@
-//! Stores objects in an S3 bucket.
+//! Stores objects in an S3 bucket, using the AWS SDK.
 //!
 //! We use only the four requests that every compatible service has: `ListObjectsV2`, `GetObject`,
 //! `PutObject` and `DeleteObject`.
 
+mod compatibility;
 mod connection;
+mod credentials;
 mod failure;
+mod options;
+mod retry;
 
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use aws_sdk_s3::operation::list_objects_v2::ListObjectsV2Output;
+use aws_sdk_s3::types::{self, ObjectStorageClass, ServerSideEncryption};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use http::Method;
-use squorum_client::aws::Element;
-use squorum_client::transport::percent_encode;
-use time::OffsetDateTime;
-use time::format_description::well_known::Rfc3339;
+use md5::{Digest, Md5};
 
-use self::connection::Connection;
-pub use self::connection::{AddressingStyle, S3Keys, S3Options};
+use self::compatibility::{NOT_A_LISTING, Subject};
+use self::connection::{Connection, Timeouts};
+use self::failure::advise;
+pub use self::options::{AddressingStyle, S3Encryption, S3Keys, S3Options};
 use super::{Deletion, Folder, Object, StoreError};
 
 /// Maximum number of pages in a listing. A page normally has 1,000 objects.
 const PAGES_MAX: usize = 1_000_000;
+const NOT_FOUND: &str = "the service responded with HTTP 404; check --s3-endpoint and the bucket";
+const ENCRYPTION_ADVICE: &str = "check that the credentials may write objects and, if the bucket's \
+     policy requires server-side encryption, that --s3-encryption and --s3-kms-key match it";
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Bucket {
-    connection: Connection,
+    connection: Arc<Connection>,
+    timeouts: Timeouts,
+    name: String,
     /// The start of every key, which is empty or ends in a slash.
     prefix: String,
+    encryption: Option<ServerSideEncryption>,
+    kms_key: Option<String>,
 }
 
 impl Bucket {
     pub(super) fn new(name: &str, prefix: &str, options: &S3Options) -> Result<Bucket, String> {
         Ok(Bucket {
-            connection: Connection::new(name, options)?,
+            connection: Arc::new(Connection::new(options)?),
+            timeouts: Timeouts::NORMAL,
+            name: name.to_owned(),
             prefix: match prefix {
                 "" => String::new(),
                 prefix => format!("{prefix}/"),
             },
+            encryption: options.encryption.map(|encryption| match encryption {
+                S3Encryption::Aes256 => ServerSideEncryption::Aes256,
+                S3Encryption::Kms => ServerSideEncryption::AwsKms,
+                S3Encryption::DualLayerKms => ServerSideEncryption::AwsKmsDsse,
+            }),
+            kms_key: options.kms_key.clone(),
         })
     }
 
+    pub(super) fn with_short_timeouts(&self) -> Bucket {
+        Bucket {
+            timeouts: Timeouts::SHORT,
+            ..self.clone()
+        }
+    }
+
     pub(super) async fn list(&self, folder: Folder) -> Result<Vec<Object>, StoreError> {
-        let prefix = format!("{}{}/", self.prefix, folder.name);
-        let delimiter = if folder.is_divided {
-            ""
-        } else {
-            "&delimiter=%2F"
+        let prefix = match folder.name {
+            "" => self.prefix.clone(),
+            name => format!("{}{name}/", self.prefix),
         };
-        let first = format!("?list-type=2&prefix={}{delimiter}", percent_encode(&prefix));
-        let (mut target, mut objects) = (first.clone(), Vec::new());
+        let (mut token, mut objects) = (None, Vec::new());
         for _ in 0..PAGES_MAX {
-            let page = self.page(&target).await?;
-            for entry in page.children.iter().filter(|it| it.name == "Contents") {
-                let name = entry.text_of("Key").strip_prefix(&prefix);
+            let page = self.page(&prefix, folder, token.clone()).await?;
+            for entry in page.contents() {
+                let name = entry.key().and_then(|key| key.strip_prefix(&prefix));
                 if let Some(name) = name.filter(|name| (folder.owns)(name)) {
-                    objects.push(object(name, entry).ok_or_else(not_a_listing)?);
+                    objects.push(object(name, entry).ok_or_else(|| other(NOT_A_LISTING))?);
                 }
             }
             // An incomplete list of manifests would make `prune` delete chunks that are in use.
-            target = match (
-                page.text_of("NextContinuationToken"),
-                page.text_of("IsTruncated"),
-            ) {
-                ("", "true") => return Err(other("the service does not support ListObjectsV2")),
-                ("", _) | (_, "false") => return Ok(objects),
-                (token, _) => format!("{first}&continuation-token={}", percent_encode(token)),
+            let next = page.next_continuation_token.filter(|it| !it.is_empty());
+            token = match (next, page.is_truncated) {
+                (None, Some(true)) => {
+                    return Err(other("the service does not support ListObjectsV2"));
+                }
+                (None, _) | (_, Some(false)) => return Ok(objects),
+                (next, _) if next == token => break,
+                (next, _) => next,
             };
         }
         Err(other("the listing does not end"))
     }
 
-    async fn page(&self, target: &str) -> Result<Element, StoreError> {
-        let response = match self
-            .connection
-            .send(Method::GET, target, Bytes::new())
-            .await
-        {
-            Err(StoreError::Missing) => return Err(not_a_listing()),
-            response => response?,
-        };
-        let page = Element::parse(String::from_utf8_lossy(response.body()).as_bytes());
-        let page = page.filter(|page| page.name.starts_with("ListBucket"));
-        page.ok_or_else(not_a_listing)
+    async fn page(
+        &self,
+        prefix: &str,
+        folder: Folder,
+        token: Option<String>,
+    ) -> Result<ListObjectsV2Output, StoreError> {
+        let page = (self.connection).send(Subject::Listing, self.timeouts, |settings| {
+            (self.connection.client.list_objects_v2())
+                .bucket(&self.name)
+                .prefix(prefix)
+                .set_delimiter((!folder.is_divided).then(|| "/".to_owned()))
+                .set_continuation_token(token)
+                .customize()
+                .config_override(settings)
+                .send()
+        });
+        match page.await {
+            Err(StoreError::Missing) => Err(other(NOT_A_LISTING)),
+            page => page,
+        }
     }
 
     pub(super) async fn get(&self, key: &str, bytes_max: usize) -> Result<Bytes, StoreError> {
-        let path = self.path(key);
-        let response = self
-            .connection
-            .send(Method::GET, &path, Bytes::new())
-            .await?;
-        let contents = Some(response.into_body()).filter(|it| it.len() <= bytes_max);
-        contents.ok_or(StoreError::TooLarge)
+        let output = (self.connection).send(Subject::Object, self.timeouts, |settings| {
+            (self.connection.client.get_object())
+                .bucket(&self.name)
+                .key(self.key(key))
+                .customize()
+                .config_override(settings)
+                .send()
+        });
+        // The transport has already received the whole body.
+        let body = output.await?.body.collect().await;
+        let contents = body.map_err(|it| other(&it.to_string()))?.into_bytes();
+        match contents.len() <= bytes_max {
+            true => Ok(contents),
+            false => Err(StoreError::TooLarge),
+        }
     }
 
     pub(super) async fn write(&self, key: &str, contents: Bytes) -> Result<(), StoreError> {
-        let path = self.path(key);
-        self.connection
-            .send(Method::PUT, &path, contents)
-            .await
-            .map(drop)
+        let output = (self.connection).send(Subject::Object, self.timeouts, |settings| {
+            (self.connection.client.put_object())
+                .bucket(&self.name)
+                .key(self.key(key))
+                // Object Lock requires a checksum, and this is the only one that every service accepts.
+                .content_md5(STANDARD.encode(Md5::digest(&contents)))
+                .set_server_side_encryption(self.encryption.clone())
+                .set_ssekms_key_id(self.kms_key.clone())
+                .body(contents.into())
+                .customize()
+                .config_override(settings)
+                .send()
+        });
+        match output.await {
+            Err(StoreError::Denied(reason)) => Err(advise(&reason, ENCRYPTION_ADVICE)),
+            Err(StoreError::Missing) => Err(other(NOT_FOUND)),
+            output => output.map(drop),
+        }
     }
 
     pub(super) async fn delete(&self, key: &str) -> Result<Deletion, StoreError> {
-        let path = self.path(key);
-        let response = self
-            .connection
-            .send(Method::DELETE, &path, Bytes::new())
-            .await?;
-        let is_set = |name| response.headers().get(name).is_some_and(|it| it == "true");
-        Ok(
-            match is_set("x-amz-delete-marker") || is_set("x-oss-delete-marker") {
-                true => Deletion::Versioned,
-                false => Deletion::Removed,
-            },
-        )
+        let output = (self.connection).send(Subject::Object, self.timeouts, |settings| {
+            (self.connection.client.delete_object())
+                .bucket(&self.name)
+                .key(self.key(key))
+                .customize()
+                .config_override(settings)
+                .send()
+        });
+        Ok(match output.await?.delete_marker {
+            Some(true) => Deletion::Versioned,
+            _ => Deletion::Removed,
+        })
     }
 
-    fn path(&self, key: &str) -> String {
-        let key = format!("/{}{key}", self.prefix);
-        Vec::from_iter(key.split('/').map(percent_encode)).join("/")
+    fn key(&self, key: &str) -> String {
+        format!("{}{key}", self.prefix)
     }
 }
 
-fn object(name: &str, entry: &Element) -> Option<Object> {
-    let modified_at = OffsetDateTime::parse(entry.text_of("LastModified"), &Rfc3339).ok()?;
+fn object(name: &str, entry: &types::Object) -> Option<Object> {
     Some(Object {
         name: name.to_owned(),
-        bytes: entry.text_of("Size").parse().ok()?,
-        modified_at: modified_at.into(),
-        is_archived: matches!(entry.text_of("StorageClass"), "GLACIER" | "DEEP_ARCHIVE"),
+        bytes: entry.size?.try_into().ok()?,
+        modified_at: SystemTime::try_from(entry.last_modified?).ok()?,
+        is_archived: matches!(
+            entry.storage_class,
+            Some(ObjectStorageClass::Glacier | ObjectStorageClass::DeepArchive)
+        ),
     })
-}
-
-fn not_a_listing() -> StoreError {
-    other(
-        "the response is not a list of objects; check that --s3-endpoint is the URL of the S3 API, \
-         and that it does not include the bucket",
-    )
 }
 
 fn other(reason: &str) -> StoreError {

@@ -1,0 +1,239 @@
+//! Sends requests through the HTTP proxy that the environment names.
+
+use std::fmt;
+use std::future::ready;
+use std::io;
+use std::net::{IpAddr, Ipv4Addr};
+use std::sync::Arc;
+
+use bytes::Bytes;
+use futures::TryFutureExt;
+use futures::future::BoxFuture;
+use http::header::{HOST, PROXY_AUTHORIZATION};
+use http::{HeaderValue, Request, Response, Uri};
+use hyper_util::client::legacy::connect::proxy::Tunnel;
+use hyper_util::client::proxy::matcher::Matcher;
+use hyper_util::rt::TokioIo;
+use thiserror::Error;
+use tokio_rustls::rustls::ClientConfig;
+use tower::{Service, service_fn};
+
+use super::{Address, ExchangeError, Stream, connect, default_port, exchange_over, secure};
+use crate::{root_cause, variable};
+
+/// The first segments of the IPv6 addresses of the metadata services of EC2 and EKS.
+const METADATA_SEGMENTS: [u16; 2] = [0xfd00, 0xec2];
+
+type Opening = BoxFuture<'static, Result<TokioIo<Box<dyn Stream>>, String>>;
+
+/// The values of `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY`. The default is to use no proxy.
+#[derive(Clone, Default)]
+pub(crate) struct ProxySettings {
+    http: Option<String>,
+    https: Option<String>,
+    exceptions: String,
+}
+
+impl fmt::Debug for ProxySettings {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // The URLs may contain passwords.
+        f.debug_struct("ProxySettings").finish_non_exhaustive()
+    }
+}
+
+#[derive(Debug, Error)]
+#[error("{0} is not a URL such as http://proxy.example.com:3128")]
+pub(crate) struct InvalidProxy(&'static str);
+
+#[derive(Debug)]
+pub(crate) struct Proxy {
+    pub(crate) address: Address,
+    authorization: Option<HeaderValue>,
+}
+
+impl ProxySettings {
+    pub(crate) fn from_environment() -> ProxySettings {
+        let read = |name: &str| variable(&name.to_lowercase()).or_else(|| variable(name));
+        ProxySettings {
+            http: read("HTTP_PROXY"),
+            https: read("HTTPS_PROXY"),
+            exceptions: read("NO_PROXY").unwrap_or_default(),
+        }
+    }
+
+    /// Returns the proxy for a server, or `None` if the server is reached directly.
+    pub(crate) fn proxy_for(&self, server: &Address) -> Result<Option<Proxy>, InvalidProxy> {
+        let (name, url) = match server.is_encrypted {
+            true => ("HTTPS_PROXY", &self.https),
+            false => ("HTTP_PROXY", &self.http),
+        };
+        let (Some(url), Ok(uri)) = (url, server.to_string().parse::<Uri>()) else {
+            return Ok(None);
+        };
+        if is_local(server.name()) || self.is_exception(&uri, server.port) {
+            return Ok(None);
+        }
+        let found = Matcher::builder().all(url.trim()).build().intercept(&uri);
+        let found = found.ok_or(InvalidProxy(name))?;
+        let address = Address::parse(&found.uri().to_string(), default_port);
+        Ok(Some(Proxy {
+            address: address.ok_or(InvalidProxy(name))?,
+            authorization: found.basic_auth().cloned(),
+        }))
+    }
+
+    fn is_exception(&self, uri: &Uri, port: u16) -> bool {
+        // The matcher does not know the common forms `*.DOMAIN` and `HOST:PORT`, and it does not
+        // apply `*` to IP addresses.
+        let port = format!(":{port}");
+        let entries = self.exceptions.split(',').map(|entry| match entry.trim() {
+            "*" => "*,0.0.0.0/0,::/0",
+            entry => {
+                let entry = entry.strip_suffix(port.as_str()).unwrap_or(entry);
+                entry.trim_start_matches('*')
+            }
+        });
+        let exceptions = Vec::from_iter(entries).join(",");
+        let matcher = Matcher::builder().all("http://proxy").no(exceptions);
+        matcher.build().intercept(uri).is_none()
+    }
+}
+
+/// Returns `true` for this machine and for its metadata services. A proxy would reach its own instead.
+fn is_local(host: &str) -> bool {
+    let is_local_v4 = |it: Ipv4Addr| it.is_loopback() || it.is_link_local() || it.is_unspecified();
+    match host.parse::<IpAddr>().map(|it| it.to_canonical()) {
+        Ok(IpAddr::V4(address)) => is_local_v4(address),
+        Ok(IpAddr::V6(address)) => {
+            address.is_loopback()
+                || address.is_unicast_link_local()
+                || address.is_unspecified()
+                || address.segments().starts_with(&METADATA_SEGMENTS)
+        }
+        Err(_) => {
+            let domain = host.trim_end_matches('.').rsplit('.').next();
+            domain.is_some_and(|it| it.eq_ignore_ascii_case("localhost"))
+        }
+    }
+}
+
+impl Proxy {
+    /// Like [`exchange`](super::exchange), but through this proxy. An HTTPS request uses a tunnel.
+    pub(crate) async fn exchange(
+        &self,
+        server: &Address,
+        tls: Option<Arc<ClientConfig>>,
+        mut request: Request<Bytes>,
+        response_bytes_max: usize,
+    ) -> Result<Response<Bytes>, ExchangeError> {
+        let stream = connect(&self.address, tls.clone()).await;
+        let stream = stream.map_err(|error| self.failure(error))?;
+        if server.is_encrypted {
+            let opening = self.tunnel(stream, self.parse(&server.to_string())?);
+            let tunnel = opening.await.map_err(|reason| self.failure(reason))?;
+            let stream = secure(tunnel.into_inner(), server, tls).await?;
+            return exchange_over(stream, request, response_bytes_max).await;
+        }
+        // The proxy derives `Host` from the URL, and a signature covers that header.
+        let host = request.headers().get(HOST).and_then(|it| it.to_str().ok());
+        let url = format!("http://{}{}", host.unwrap_or(&server.host), request.uri());
+        *request.uri_mut() = self.parse(&url)?;
+        if let Some(value) = self.authorization.clone() {
+            request.headers_mut().insert(PROXY_AUTHORIZATION, value);
+        }
+        exchange_over(stream, request, response_bytes_max).await
+    }
+
+    /// Asks the proxy at the other end of `stream` for a tunnel to `server`.
+    fn tunnel(&self, stream: Box<dyn Stream>, server: Uri) -> Opening {
+        let mut stream = Some(TokioIo::new(stream));
+        let connector = service_fn(move |_: Uri| ready(stream.take().ok_or("no connection")));
+        // The connector is already connected, so it ignores the proxy's URI.
+        let mut tunnel = Tunnel::new(Uri::default(), connector);
+        if let Some(value) = self.authorization.clone() {
+            tunnel = tunnel.with_auth(value);
+        }
+        Box::pin(tunnel.call(server).map_err(|error| root_cause(&error)))
+    }
+
+    fn parse(&self, url: &str) -> Result<Uri, ExchangeError> {
+        url.parse::<Uri>().map_err(|error| self.failure(error))
+    }
+
+    fn failure(&self, reason: impl fmt::Display) -> ExchangeError {
+        let message = format!("cannot use the proxy {} ({reason})", self.address);
+        ExchangeError::Connect(io::Error::other(message))
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    fn route(proxy: &str, exceptions: &str, url: &str) -> Result<Option<String>, String> {
+        let settings = ProxySettings {
+            http: Some("plain:8080".to_owned()),
+            https: Some(proxy.to_owned()),
+            exceptions: exceptions.to_owned(),
+        };
+        let found = settings.proxy_for(&Address::parse(url, default_port).unwrap());
+        let found = found.map_err(|error| error.to_string())?;
+        Ok(found.map(|proxy| proxy.address.to_string()))
+    }
+
+    #[test]
+    fn the_scheme_of_the_server_selects_the_proxy() {
+        let found = |url| route("http://ana:secret@secure:3128/", "", url).unwrap();
+        assert_eq!(found("https://s3.test").unwrap(), "http://secure:3128");
+        assert_eq!(found("http://10.1.2.3").unwrap(), "http://plain:8080");
+    }
+
+    #[test]
+    fn this_machine_and_metadata_services_are_reached_directly() {
+        for host in [
+            "localhost",
+            "bucket.LOCALHOST.",
+            "127.1.2.3",
+            "[::1]",
+            "[::ffff:127.0.0.1]",
+            "169.254.169.254",
+            "169.254.170.2",
+            "[fd00:ec2::23]",
+        ] {
+            assert_eq!(route("", "", &format!("http://{host}")), Ok(None), "{host}");
+        }
+    }
+
+    #[test]
+    fn the_common_forms_of_exceptions_are_understood() {
+        for (exceptions, host, is_direct) in [
+            ("a, s3.test", "s3.test", true),
+            (".test", "s3.test", true),
+            ("*.test", "s3.test", true),
+            ("3.test", "s3.test", false),
+            ("s3.test:9000", "s3.test:9000", true),
+            ("s3.test:9000", "s3.test", false),
+            ("10.0.0.0/8", "10.1.2.3", true),
+            ("*", "10.1.2.3", true),
+            ("*", "s3.test", true),
+        ] {
+            let found = route("proxy:1", exceptions, &format!("https://{host}"));
+            assert_eq!(found.unwrap().is_none(), is_direct, "{exceptions} {host}");
+        }
+    }
+
+    #[test]
+    fn an_unusable_proxy_is_an_error_that_hides_the_password() {
+        for proxy in [
+            "socks5://ana:secret@a:1",
+            "ftp://a",
+            "http://a b",
+            "a:99999",
+        ] {
+            let error = route(proxy, "", "https://s3.test").unwrap_err();
+            assert!(error.starts_with("HTTPS_PROXY") && !error.contains("secret"));
+            assert_eq!(route(proxy, "s3.test", "https://s3.test"), Ok(None));
+        }
+    }
+}
