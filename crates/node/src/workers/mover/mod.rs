@@ -37,7 +37,7 @@ const TASKS_MAX: usize = 64;
 const CANDIDATES_MAX: usize = 4_096;
 /// A task moves its messages in small steps, with this interval between them.
 const STEP: Duration = Duration::from_millis(100);
-/// How often to check for new tasks in the absence of a notification.
+/// Interval between checks for new tasks in the absence of a notification.
 const ROUND_INTERVAL: Duration = Duration::from_secs(10);
 
 pub(crate) struct Mover {

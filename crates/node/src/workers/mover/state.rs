@@ -22,8 +22,8 @@ const STALL_MIN: Duration = Duration::from_secs(5);
 pub(super) struct TaskState {
     /// The number of the task.
     pub(super) task: u64,
-    /// How many messages the rate limit currently allows the task to move, measured in thousandths
-    /// of a message.
+    /// Number of messages that the rate limit currently allows the task to move, in thousandths of a
+    /// message.
     credit: u64,
     counted_at: Instant,
     reported: u64,

@@ -159,14 +159,16 @@ fn a_full_destination_holds_up_only_its_own_messages() {
         }
         let expected = SOURCES.map(|queue| task.letters_of(queue));
         task.step(0, [0; 3]);
-        // The task must not take these instead of the messages that have to wait.
-        for queue in SOURCES {
+        // The task must not take later arrivals instead of the messages that have to wait. With a
+        // consumer it may, because a group that was received moves behind them.
+        let has_consumer = task.fifo && random.below(3) > 0;
+        for queue in SOURCES.into_iter().filter(|_| !has_consumer) {
             task.add_dead_letter(queue, 0);
         }
         // A consumer holds some messages for a while, and the mover forgets its searches.
         for _ in 0..random.below(30) {
             match random.below(8) {
-                0 if task.fifo => drop(task.scenario.receive(1 + random.below(10) as u32, 100)),
+                0 if has_consumer => drop(task.scenario.receive(1 + random.below(10) as u32, 100)),
                 1 => task.scenario.now_ms += 100,
                 2 => task
                     .destinations
@@ -176,14 +178,19 @@ fn a_full_destination_holds_up_only_its_own_messages() {
                 _ => drop(task.step(random.below(4) as u32, [0, 1, 2])),
             }
         }
-        task.scenario.now_ms += 100;
-        let mut left = 0;
-        for _ in 0..200 {
-            left = task.step(5, [0, random.below(2) as u32, 5]);
+        // A task ends early if it finds all groups locked.
+        if has_consumer && task.step(0, [0; 3]) == 0 {
+            for queue in SOURCES {
+                task.check(queue, &task.moved_to(queue).into_iter().collect());
+            }
+            continue;
         }
+        task.scenario.now_ms += 100;
+        let waiting = expected[0].len() as u64;
+        let is_done = (0..2_000).any(|_| task.step(5, [0, random.below(2) as u32, 5]) <= waiting);
         task.check(SOURCES[1], &expected[1]);
         task.check(SOURCES[2], &expected[2]);
-        assert_eq!(left, expected[0].len() as u64);
+        assert!(is_done && task.step(5, [0, 5, 5]) == waiting);
         while task.step(5, [5; 3]) > 0 {}
         for (queue, expected) in SOURCES.into_iter().zip(&expected) {
             task.check(queue, expected);
