@@ -3,6 +3,7 @@
 //! The SDK supplies credentials, profiles, regions, signing and retries. Its requests use the same
 //! transport as Squorum's own, so certificates are verified in the same way everywhere.
 
+mod causes;
 pub mod http_client;
 mod ini;
 pub mod kms;
@@ -14,13 +15,14 @@ mod web_identity;
 
 use aws_config::{BehaviorVersion, ConfigLoader};
 
+pub use self::causes::root_cause;
 pub use self::ini::{IniError, Section, parse_ini};
 pub use self::node_credentials::NodeCredentials;
 pub use self::profiles::{Profiles, ProfilesError, expand_home, variable};
 pub use self::transport::{Transport, TransportError};
 pub use self::user_credentials::{
     ProfileCredentialsError, environment_credentials, process_credentials, profile_credentials,
-    root_cause, user_region,
+    user_region,
 };
 pub use self::web_identity::{WebIdentityError, web_identity_credentials};
 

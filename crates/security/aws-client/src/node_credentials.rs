@@ -9,8 +9,7 @@ use aws_credential_types::provider::ProvideCredentials;
 use parking_lot::Mutex;
 use tokio::time::{Instant, timeout};
 
-use crate::user_credentials::root_cause;
-use crate::{Profiles, Transport, config_loader};
+use crate::{Profiles, Transport, config_loader, root_cause};
 
 /// Credentials are loaded again after this time, because an agent may have rewritten their file.
 const AGE_MAX: Duration = Duration::from_secs(15 * 60);

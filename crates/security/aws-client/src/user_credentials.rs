@@ -20,11 +20,10 @@ use aws_config::retry::RetryConfig;
 use aws_credential_types::Credentials;
 use aws_credential_types::provider::error::CredentialsError;
 use aws_credential_types::provider::{ProvideCredentials, future};
-use aws_smithy_types::error::ErrorMetadata;
 use thiserror::Error;
 
-use crate::Transport;
 use crate::profiles::{Profiles, variable};
+use crate::{Transport, root_cause};
 
 /// The timeout for loading credentials. It allows time for a `credential_process` that prompts the
 /// user to unlock a password manager.
@@ -125,15 +124,6 @@ pub(crate) async fn provide(
 ) -> Result<Credentials, CredentialsError> {
     let provided = tokio::time::timeout(TIMEOUT, provider.provide_credentials()).await;
     provided.unwrap_or_else(|_| Err(CredentialsError::provider_timed_out(TIMEOUT)))
-}
-
-/// Returns the message of the innermost error. The SDK wraps the useful message in several generic
-/// errors.
-pub fn root_cause(error: &(dyn Error + 'static)) -> String {
-    let chain = std::iter::successors(Some(error), |error| (*error).source());
-    let cause = chain.last().unwrap_or(error);
-    let message = cause.downcast_ref().and_then(ErrorMetadata::message);
-    message.map_or_else(|| cause.to_string(), str::to_owned)
 }
 
 /// A credential provider that always fails. It replaces the `credential_source` providers that

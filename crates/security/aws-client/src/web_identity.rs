@@ -10,8 +10,8 @@ use aws_credential_types::Credentials;
 use parking_lot::Mutex;
 
 use crate::http_client::Address;
-use crate::user_credentials::{provide, provider_config, root_cause};
-use crate::{Transport, variable};
+use crate::user_credentials::{provide, provider_config};
+use crate::{Transport, root_cause, variable};
 
 /// The time for which a command goes without credentials before it presents the token again.
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);

@@ -22,7 +22,7 @@ pub(super) enum Subject {
     Object,
 }
 
-/// What the body of a successful response turns out to be.
+/// The result of inspecting the body of a successful response.
 #[derive(Debug, PartialEq, Eq)]
 enum Body {
     Usable,
