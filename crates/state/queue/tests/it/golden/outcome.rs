@@ -77,8 +77,8 @@ fn outcomes() {
         partition: Some(proto::Partition {
             queue: 300,
             index: 2,
-            confirm_within_ms: None,
         }),
+        confirm_within_ms: None,
     };
     check_outcome(
         "Received",
