@@ -89,9 +89,13 @@ pub async fn create(
         ..new_group(store, arn)?
     };
     let _permit = admit(store, caller, &new).await?;
+    let is_retry_of = |old: &Group| {
+        let has_tag = |(key, value)| old.tags.get::<String>(key) == Some(value);
+        Some(&old.token_digest) == token_digest.as_ref() && new.tags.iter().all(has_tag)
+    };
     let plan = || match find(store, arn).map(|it| it.value) {
         Ok(old) if old.is_deleting => Err(ScheduleError::GroupIsDeleting(name())),
-        Ok(old) if Some(&old.token_digest) == token_digest.as_ref() => Ok((Change::default(), old)),
+        Ok(old) if is_retry_of(&old) => Ok((Change::default(), old)),
         Ok(_) => Err(ScheduleError::GroupExists(name())),
         Err(ScheduleError::NoGroup(_)) => {
             if list(store, &arn.region, &arn.account)?.len() >= GROUPS_MAX {

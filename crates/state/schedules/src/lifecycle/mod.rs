@@ -8,7 +8,7 @@ use sha2::{Digest, Sha256};
 use squorum_proto::schedule::{
     Definition, Failure, LastRun, PendingRun, RunOutcome, Schedule, Summary,
 };
-use squorum_types::Timestamp;
+use squorum_types::{Random, Timestamp};
 
 use crate::{CLOCK_STEP_MS_MAX, RunTime, ScheduleError, Timetable, TimetableError};
 
@@ -18,6 +18,8 @@ const TOKEN_LIFETIME_MS: u64 = 5 * 60 * 1000;
 const START_GRACE_MS: u64 = 60_000;
 const RETRY_DELAY_MIN_MS: u64 = 1_000;
 const RETRY_DELAY_MAX_MS: u64 = 10 * 60 * 1000;
+/// The part of a retry delay beyond this is shortened by up to half.
+const RETRY_JITTER_FROM_MS: u64 = 2_000;
 
 pub fn timetable_of(definition: &Definition) -> Result<Timetable, TimetableError> {
     let (expression, zone) = (&definition.expression, &definition.time_zone);
@@ -140,7 +142,14 @@ pub fn retry(mut schedule: Schedule, failure: Failure, now: Timestamp) -> Schedu
         next.first_attempt_at_ms = now.0;
     }
     let delay_ms = RETRY_DELAY_MIN_MS << next.failed_attempts.min(u32::BITS);
-    next.due_at_ms = now.plus_ms(delay_ms.min(RETRY_DELAY_MAX_MS)).0;
+    let delay_ms = delay_ms.min(RETRY_DELAY_MAX_MS);
+    // Runs that were throttled together would otherwise be throttled together at every attempt.
+    let mut seed = u64::from(next.failed_attempts);
+    for byte in schedule.name.bytes() {
+        seed = seed.wrapping_mul(31).wrapping_add(byte.into());
+    }
+    let jitter_ms = Random::new(seed).below(delay_ms.saturating_sub(RETRY_JITTER_FROM_MS) / 2 + 1);
+    next.due_at_ms = now.plus_ms(delay_ms - jitter_ms).0;
     next.failed_attempts = next.failed_attempts.saturating_add(1);
     next.failure = Some(failure);
     schedule
@@ -178,7 +187,7 @@ pub fn finish(
 
 /// Returns the tombstone that replaces a schedule which ends at `now`, if it needs one. Without it, a
 /// late retry of the creating request would create the schedule again.
-pub fn tombstone(name: &str, ended: &Summary, now: Timestamp) -> Option<Schedule> {
+fn tombstone(name: &str, ended: &Summary, now: Timestamp) -> Option<Schedule> {
     let expires_at = Timestamp(ended.created_at_ms).plus_ms(TOKEN_LIFETIME_MS);
     (!ended.token_digest.is_empty() && now < expires_at).then(|| Schedule {
         name: name.to_owned(),
@@ -192,8 +201,60 @@ pub fn tombstone(name: &str, ended: &Summary, now: Timestamp) -> Option<Schedule
     })
 }
 
+/// Returns the tombstone of a schedule that a client deletes, if it needs one. Unlike the tombstone of
+/// a completed schedule, it has a modification time and the last run.
+pub fn delete(name: &str, deleted: &Summary, now: Timestamp) -> Option<Schedule> {
+    Some(Schedule {
+        modified_at_ms: now.0,
+        last: last_run(deleted),
+        ..tombstone(name, deleted, now)?
+    })
+}
+
+/// Decides the effect of a creation that has the same token and definition as the one of `old`. Returns
+/// the schedule to store, or `None` if the request has already had its effect.
+///
+/// A schedule that a client has deleted is created again. The request could also be a late retry, so a
+/// schedule that has run before omits the runs that are already due.
+pub fn repeat_creation(
+    mut new: Schedule,
+    old: &Summary,
+) -> Result<Option<Schedule>, TimetableError> {
+    let is_deleted = old.is_tombstone && old.modified_at_ms > 0;
+    let Some(definition) = new.definition.as_ref().filter(|_| is_deleted) else {
+        return Ok(None);
+    };
+    new.last = last_run(old);
+    if let (Some(last), Some(next)) = (&new.last, &new.next) {
+        let timetable = timetable_of(definition)?;
+        let due_ms = last.scheduled_at_ms.max(new.created_at_ms);
+        let time = match time_of(next) {
+            time if time.at_ms > due_ms => Some(time),
+            time => timetable.after(timetable.catch_up(time, due_ms, 0).0),
+        };
+        new.next = time.map(|time| pending(&new.id, definition, &timetable, time));
+        if new.next.is_none() && definition.is_deleted_after_completion {
+            return Ok(None);
+        }
+    }
+    Ok(Some(new))
+}
+
+/// A summary lacks the time at which the run ended, so the scheduled time stands in for it.
+fn last_run(summary: &Summary) -> Option<LastRun> {
+    summary.last_run_at_ms.map(|at_ms| LastRun {
+        scheduled_at_ms: at_ms,
+        ended_at_ms: at_ms,
+        outcome: summary.last_outcome,
+        failure: None,
+    })
+}
+
 pub fn summary(schedule: &Schedule) -> Summary {
+    let (next, last) = (schedule.next.as_ref(), schedule.last.as_ref());
     let common = Summary {
+        last_run_at_ms: last.map(|it| it.scheduled_at_ms),
+        last_outcome: last.map_or(0, |it| it.outcome),
         is_tombstone: schedule.definition.is_none(),
         token_digest: schedule.token_digest.clone(),
         created_at_ms: schedule.created_at_ms,
@@ -204,7 +265,6 @@ pub fn summary(schedule: &Schedule) -> Summary {
         return common;
     };
     let target = definition.target.as_ref();
-    let (next, last) = (schedule.next.as_ref(), schedule.last.as_ref());
     Summary {
         is_disabled: definition.is_disabled,
         expression: definition.expression.clone(),
@@ -213,8 +273,6 @@ pub fn summary(schedule: &Schedule) -> Summary {
         role_arn: target.map_or_else(String::new, |it| it.role_arn.clone()),
         next_run_at_ms: next.map(|it| it.scheduled_at_ms),
         failed_attempts: next.map_or(0, |it| it.failed_attempts),
-        last_run_at_ms: last.map(|it| it.scheduled_at_ms),
-        last_outcome: last.map_or(0, |it| it.outcome),
         ..common
     }
 }

@@ -231,6 +231,23 @@ fn the_retry_policy_counts_from_the_first_attempt() {
     assert!(!may_retry(&schedule, Timestamp(START + 3_000)));
 }
 
+#[test]
+fn runs_that_fail_together_are_not_retried_together() {
+    let fifth_delay = |number: u32| {
+        let mut schedule = created(definition("rate(1 day)"));
+        schedule.name = format!("run-{number}");
+        for _ in 0..5 {
+            schedule = retry(schedule, Failure::default(), Timestamp(START));
+        }
+        schedule.next.unwrap().due_at_ms - START
+    };
+    let seconds = std::collections::BTreeSet::from_iter((0..100).map(|it| fifth_delay(it) / 1_000));
+    assert!(
+        seconds.len() >= 7 && seconds.iter().all(|it| (9..=16).contains(it)),
+        "{seconds:?}"
+    );
+}
+
 /// The expected bytes are part of the on-disk format, and must never change.
 #[test]
 fn golden() {
@@ -295,4 +312,79 @@ fn golden() {
         hex(&execution_id(b"i", 8)),
         "190ebd132f34e49a607b954cc26dd84c"
     );
+}
+
+/// Repeats the request that has created a schedule, and returns what is stored afterwards.
+fn created_again(stored: Schedule, definition: &Definition, now: u64) -> Schedule {
+    let blank = Schedule {
+        created_at_ms: now,
+        token_digest: stored.token_digest.clone(),
+        ..Schedule::default()
+    };
+    let new = define(blank, definition.clone(), Timestamp(now)).unwrap();
+    repeat_creation(new, &summary(&stored))
+        .unwrap()
+        .unwrap_or(stored)
+}
+
+fn deleted(schedule: &Schedule, now: u64) -> Schedule {
+    delete("name", &summary(schedule), Timestamp(now)).unwrap()
+}
+
+#[test]
+fn a_repeated_creation_restores_a_deleted_schedule_without_its_due_run() {
+    let (rate, now) = (definition("rate(1 hour)"), START + MINUTE);
+    let fresh = created(rate.clone());
+    assert_eq!(created_again(fresh.clone(), &rate, now), fresh);
+    assert_eq!(
+        next(&created_again(deleted(&fresh, START), &rate, now)),
+        Some(now)
+    );
+    let again = created_again(deleted(&ran(fresh, START), START), &rate, now);
+    assert_eq!(next(&again), Some(now + 60 * MINUTE));
+}
+
+/// Tries every sequence of seven steps. Each step waits, runs, deletes or repeats the creation.
+#[test]
+fn no_sequence_of_deletes_and_repeated_creations_repeats_a_run() {
+    let started = Definition {
+        start_ms: Some(START),
+        ..definition("rate(1 minute)")
+    };
+    let self_deleting = Definition {
+        is_deleted_after_completion: true,
+        ..definition("at(2030-01-01T00:00:30)")
+    };
+    let others = [
+        "at(2020-01-01T00:00:00)",
+        "rate(1 minute)",
+        "cron(* * * * ? *)",
+    ];
+    for definition in others
+        .map(definition)
+        .into_iter()
+        .chain([started, self_deleting])
+    {
+        for steps in 0..1 << 14 {
+            let (mut stored, mut now, mut last) = (created(definition.clone()), START, None);
+            for step in (0..7).map(|index| (steps >> (2 * index)) & 3) {
+                let due = next(&stored).filter(|it| *it <= now);
+                match (step, stored.definition.is_some(), due) {
+                    (0, ..) => now += 35_000,
+                    (1, true, Some(at_ms)) => {
+                        let is_new = last.replace(at_ms).is_none_or(|it| it + MINUTE <= at_ms);
+                        assert!(is_new, "{steps:b} repeats a run of {definition:?}");
+                        stored = ran(stored, now);
+                    }
+                    (2, true, _) => stored = deleted(&stored, now),
+                    (3, ..) => {
+                        stored = created_again(stored, &definition, now);
+                        let is_complete = definition.is_deleted_after_completion && last.is_some();
+                        assert_eq!(stored.definition.is_none(), is_complete, "{steps:b}");
+                    }
+                    _ => {}
+                }
+            }
+        }
+    }
 }
