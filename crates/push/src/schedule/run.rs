@@ -117,6 +117,7 @@ impl GroupJob {
             schedule,
             payload,
             needs_space: false,
+            is_created_by_client: false,
         };
         let (host, caller) = (&self.shared.host, self.arn.caller());
         match host

@@ -28,6 +28,8 @@ pub struct Request<'a> {
     /// The `ClientToken`, which makes a retried creation succeed without running the schedule twice.
     pub token: Option<&'a str>,
     pub base_url: &'a str,
+    /// Whether the schedule comes from a node's resources file, so that a restore may replace it.
+    pub is_declared: bool,
 }
 
 pub async fn create(
@@ -48,17 +50,25 @@ pub async fn create(
     };
     let schedule = lifecycle::define(blank, request.definition, now)?;
     let queue = groups::ensure_queue(store, caller, &request.arn.group).await?;
-    let place = Place::new(store, request.arn, queue);
-    let mut expected_seq = 0;
+    let place = Place {
+        is_created_by_client: !request.is_declared,
+        ..Place::new(store, request.arn, queue)
+    };
+    let (mut expected_seq, mut planned) = (0, schedule.clone());
     for _ in 0..ATTEMPTS_MAX {
-        if place.replace(caller, expected_seq, Some(&schedule)).await? {
+        if place.replace(caller, expected_seq, Some(&planned)).await? {
             return Ok(());
         }
-        expected_seq = match place.entry().await? {
-            Some(old) if Some(&old.summary.token_digest) == token_digest.as_ref() => return Ok(()),
-            Some(old) if old.summary.is_tombstone => old.seq,
+        (expected_seq, planned) = match place.entry().await? {
+            Some(old) if Some(&old.summary.token_digest) == token_digest.as_ref() => {
+                match lifecycle::repeat_creation(schedule.clone(), &old.summary)? {
+                    Some(created) => (old.seq, created),
+                    None => return Ok(()),
+                }
+            }
+            Some(old) if old.summary.is_tombstone => (old.seq, schedule.clone()),
             Some(_) => return Err(ScheduleError::ScheduleExists(name.to_owned())),
-            None => 0,
+            None => (0, schedule.clone()),
         };
     }
     Err(ScheduleError::Contended(name.to_owned()))
@@ -103,7 +113,7 @@ pub async fn delete(
     for _ in 0..ATTEMPTS_MAX {
         let old = place.entry().await?.filter(|it| !it.summary.is_tombstone);
         let old = old.ok_or_else(|| no_schedule(arn))?;
-        let tombstone = lifecycle::tombstone(arn.name(), &old.summary, store.now());
+        let tombstone = lifecycle::delete(arn.name(), &old.summary, store.now());
         if place.replace(caller, old.seq, tombstone.as_ref()).await? {
             return Ok(());
         }
@@ -201,11 +211,17 @@ struct Place<'a> {
     store: &'a dyn ScheduleStore,
     arn: &'a ScheduleArn,
     queue: Arc<QueueInfo>,
+    is_created_by_client: bool,
 }
 
 impl<'a> Place<'a> {
     fn new(store: &'a dyn ScheduleStore, arn: &'a ScheduleArn, queue: Arc<QueueInfo>) -> Self {
-        Place { store, arn, queue }
+        Place {
+            store,
+            arn,
+            queue,
+            is_created_by_client: false,
+        }
     }
 
     async fn find(
@@ -248,6 +264,7 @@ impl<'a> Place<'a> {
             schedule,
             payload: None,
             needs_space: definition.is_some_and(|it| expected_seq == 0 || !it.is_disabled),
+            is_created_by_client: self.is_created_by_client,
         };
         let replaced = self
             .store

@@ -95,6 +95,8 @@ pub struct Replacement<'a> {
     /// Whether the schedule needs free disk space and storage quota. A run or a delete does not,
     /// because it only replaces what is stored already.
     pub needs_space: bool,
+    /// Whether a client is creating the schedule, after which the cluster refuses to be restored.
+    pub is_created_by_client: bool,
 }
 
 impl Replacement<'_> {

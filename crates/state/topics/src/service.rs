@@ -58,6 +58,17 @@ pub struct Publish {
     pub publications: Vec<Publication>,
 }
 
+impl Publish {
+    /// Returns `true` if the messages are confirmation requests or dead letters, which the cluster
+    /// produces itself.
+    pub fn is_from_cluster(&self) -> bool {
+        self.publications.iter().all(|publication| {
+            !publication.notification.confirmation_type.is_empty()
+                || publication.recipients.iter().all(|it| it.cause.is_some())
+        })
+    }
+}
+
 /// A message published to a topic, together with its recipients.
 #[derive(Clone, Debug)]
 pub struct Publication {

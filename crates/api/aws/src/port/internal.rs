@@ -138,7 +138,8 @@ impl Port for Exchange<'_> {
                 Box::pin(call.run(lambda::Operation::new(route, body))).await
             }
             Ok(Route::Scheduler(route)) => {
-                Box::pin(call.run(scheduler::Operation::new(route, body, base_url))).await
+                let operation = scheduler::Operation::new(route, body, base_url).declared();
+                Box::pin(call.run(operation)).await
             }
             Ok(Route::Iam(action, format, parameters)) => match call.act_as_root().await {
                 Ok(()) => Box::pin(call.run(iam::Operation::new(action, format, parameters))).await,

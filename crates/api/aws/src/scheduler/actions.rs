@@ -27,6 +27,8 @@ pub(super) struct Context<'a> {
     pub(super) target: &'a Authorized<Target>,
     /// The scheme and host that clients use to reach this service.
     pub(super) base_url: &'a str,
+    /// Whether the node makes the request for its resources file.
+    pub(super) is_declared: bool,
 }
 
 pub(super) async fn run(context: &Context<'_>, action: Action) -> ActionResult {
@@ -106,6 +108,7 @@ impl Context<'_> {
             arn,
             definition,
             token: self.text("ClientToken"),
+            is_declared: self.is_declared,
             base_url: self.base_url,
         };
         match action {

@@ -21,6 +21,7 @@ pub(crate) struct Operation<'r> {
     route: Route,
     body: &'r Bytes,
     base_url: &'r str,
+    is_declared: bool,
 }
 
 /// The group that a request refers to. A missing group is reported only after authorization.
@@ -36,6 +37,15 @@ impl<'r> Operation<'r> {
             route,
             body,
             base_url,
+            is_declared: false,
+        }
+    }
+
+    /// Marks the request as one that the node makes for its resources file.
+    pub(crate) fn declared(self) -> Self {
+        Operation {
+            is_declared: true,
+            ..self
         }
     }
 }
@@ -168,6 +178,7 @@ impl squorum_pipeline::Operation for Operation<'_> {
             request: &request,
             target: &target,
             base_url: self.base_url,
+            is_declared: self.is_declared,
         };
         actions::run(&context, self.route.action).await
     }

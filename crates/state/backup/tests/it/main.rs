@@ -7,3 +7,4 @@ mod meta_restore;
 mod repair;
 mod shard_restore;
 mod support;
+mod usage;

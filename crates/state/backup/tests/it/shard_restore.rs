@@ -163,7 +163,13 @@ fn the_deduplication_records_of_topics_expire_across_the_gap() {
             deduplication_hash: vec![id; 16].into(),
             fan_out_batches: Vec::new(),
         }];
-        match cluster.run(1, Operation::Publish(proto::Publish { publications })) {
+        match cluster.run(
+            1,
+            Operation::Publish(proto::Publish {
+                publications,
+                ..Default::default()
+            }),
+        ) {
             Kind::Published(published) => published.messages[0].seq,
             other => panic!("{other:?}"),
         }

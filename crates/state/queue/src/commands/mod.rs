@@ -29,7 +29,7 @@ use squorum_proto::queue::{
 use squorum_store::{StoreError, Txn};
 use squorum_types::{Feature, PartitionId};
 
-use crate::partition::Partition;
+use crate::partition::{CommandId, Partition};
 use crate::queues::LiveQueue;
 use crate::restore;
 use crate::restore_state::RestoreState;
@@ -50,7 +50,7 @@ pub(crate) fn run<T: Txn>(
     match &command.operation {
         Some(Operation::OpenSession(_)) => Ok(done().into()),
         Some(Operation::RaiseFeatureLevel(raise)) => {
-            raise_feature_level::run(shard, raise).map(CommandResult::from)
+            raise_feature_level::run(shard, txn, raise).map(CommandResult::from)
         }
         Some(Operation::Restore(step)) if Feature::Restore.is_enabled_at(shard.feature_level()) => {
             let outcome = restore::run(shard, txn, step)?;
@@ -58,10 +58,17 @@ pub(crate) fn run<T: Txn>(
                 .unwrap_or_else(|| rejected(RejectionReason::Malformed))
                 .into())
         }
+        Some(Operation::EndEarlierSessions(end))
+            if Feature::ConfirmedReceives.is_enabled_at(shard.feature_level()) =>
+        {
+            shard.sessions.end_earlier(txn, end.node, session);
+            Ok(done().into())
+        }
         _ if !shard.row.accepts(command.restore_number) => {
             Ok(rejected(RejectionReason::Restoring).into())
         }
-        _ => run_on_queues(shard, txn, session, command, wants_bodies),
+        _ => run_on_queues(shard, txn, session, command, wants_bodies)
+            .inspect(|result| shard.track_use(command, &result.outcome)),
     }
 }
 
@@ -73,6 +80,8 @@ pub(crate) fn run_on_queues<T: Txn>(
     command: &Command,
     wants_bodies: bool,
 ) -> Result<CommandResult, StoreError> {
+    let number = command.number;
+    let id = CommandId { session, number };
     match &command.operation {
         Some(Operation::Tick(tick)) => tick::run(shard, txn, tick).map(CommandResult::from),
         Some(Operation::Configure(configure)) => {
@@ -86,12 +95,7 @@ pub(crate) fn run_on_queues<T: Txn>(
                 send::run_within_limit(partition, step, &send.messages)
             })
         }
-        Some(Operation::Receive(receive)) => {
-            let (name, version) = (&receive.partition, receive.version);
-            with_partition(shard, txn, name, version, wants_bodies, |it, step| {
-                receive::run(it, step, receive)
-            })
-        }
+        Some(Operation::Receive(receive)) => receive::run(shard, txn, id, receive, wants_bodies),
         Some(Operation::Delete(delete)) => {
             let (name, version) = (&delete.partition, delete.version);
             with_partition(shard, txn, name, version, false, |partition, step| {
@@ -117,7 +121,7 @@ pub(crate) fn run_on_queues<T: Txn>(
         Some(Operation::ReportCredit(report)) => credit::report(shard, txn, report),
         Some(Operation::GrantCredit(grant)) => credit::grant(shard, txn, grant),
         Some(Operation::Release(release)) => {
-            release::run(shard, txn, session, command.number, release).map(CommandResult::from)
+            release::run(shard, txn, session, number, release).map(CommandResult::from)
         }
         Some(Operation::AcceptTransfers(accept)) => {
             accept_transfers::run(shard, txn, accept).map(CommandResult::from)
@@ -133,6 +137,7 @@ pub(crate) fn run_on_queues<T: Txn>(
         }
         Some(
             Operation::OpenSession(_)
+            | Operation::EndEarlierSessions(_)
             | Operation::RaiseFeatureLevel(_)
             | Operation::Restore(_)
             | Operation::Defer(_),

@@ -47,7 +47,8 @@ pub(super) fn run<T: Txn>(
         ..floors
     });
     shard.sessions.touch_all(shard.clock());
-    shard.reload_rows(txn)
+    shard.reload_rows(txn)?;
+    shard.start_tracking_use(txn)
 }
 
 /// Returns the floor for new numbers in a shard that continues from `source` at `wall_ms`, and the

@@ -7,19 +7,17 @@
 
 mod finish;
 mod load;
+mod usage;
 
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::restore::Step;
-use squorum_proto::queue::{
-    CloseShard, Outcome, PartitionRow, Restore, RestoreProgress, RestoreStage,
-};
-use squorum_store::{Cursor, Key, StoreError, Txn, View};
+use squorum_proto::queue::{CloseShard, Outcome, Restore, RestoreProgress, RestoreStage};
+use squorum_store::{Key, StoreError, Txn};
 
 pub(crate) use self::finish::floors_after;
 use crate::garbage::keys_of;
 use crate::keys::{Table, shard_range};
 use crate::restore_state::RestoreState;
-use crate::rows;
 use crate::shard::Shard;
 
 /// A `Clear` step deletes this many times the step budget of rows.
@@ -78,27 +76,6 @@ fn may_close<T: Txn>(shard: &Shard, txn: &T, close: &CloseShard) -> Result<bool,
     let is_unfinished =
         progress.number > close.last_finished && progress.stage() != RestoreStage::Cancelled;
     Ok(is_unfinished || !shard.has_held_messages(txn)?)
-}
-
-impl Shard {
-    /// Returns `true` if the shard has stored or forwarded a message. A message that was never
-    /// received leaves no trace once its queue has been deleted.
-    pub fn has_held_messages<V: View>(&self, view: &V) -> Result<bool, StoreError> {
-        let has_delivered = self.row.next_delivery_number > self.row.seq_floor().max(1);
-        let has_forwarded = self.outbox.first_numbers().next().is_some();
-        if has_delivered || has_forwarded || self.partitions.has_cached_sends() {
-            return Ok(true);
-        }
-        let range = self.keys.table(Table::Partition);
-        let mut cursor = view.scan(&range.start..&range.end)?;
-        while cursor.advance()? {
-            let row: PartitionRow = rows::decode(cursor.value_bytes().unwrap_or_default())?;
-            if row.next_seq > 1 {
-                return Ok(true);
-            }
-        }
-        Ok(false)
-    }
 }
 
 /// Deletes some of the shard's rows, and moves on to loading once none are left.

@@ -51,7 +51,7 @@ fn command(name: &str, expected_seq: u64, due_ms: Option<u64>) -> proto::Replace
             ..Default::default()
         }),
         summary: "summary".into(),
-        publish: None,
+        ..Default::default()
     }
 }
 
@@ -78,6 +78,7 @@ fn run_of(name: &str, expected_seq: u64, shard: u32) -> proto::ReplaceNamed {
     proto::ReplaceNamed {
         publish: Some(proto::Publish {
             publications: vec![publication],
+            ..Default::default()
         }),
         ..command(name, expected_seq, Some(1))
     }

@@ -58,7 +58,7 @@ enum BackupCommand {
     /// A backup is kept if either rule selects it, and the newest backup of each cluster is always
     /// kept. Without a rule, only the leftovers of interrupted backups are deleted.
     Prune(prune::PruneArguments),
-    /// Restore a backup into a running cluster that has never held a message
+    /// Restore a backup into a running cluster in which no client has sent a message
     ///
     /// Every chunk is checked before the cluster is changed.
     /// The backup replaces the cluster's queues, topics, users and keys. Clients receive HTTP 503 until

@@ -21,6 +21,7 @@ fn command() {
         }),
         summary: "s".into(),
         publish: Some(proto::Publish::default()),
+        is_replaceable: false,
     };
     let command = proto::Command {
         operation: Some(Operation::ReplaceNamed(Box::new(replace))),

@@ -16,6 +16,7 @@ fn shard_and_sessions() {
         feature_level: 0,
         wall_ahead_ms: 0,
         restore: None,
+        is_unused: false,
     };
     let first_release = "08011080d095ffbc3118ac0220ffffffffffffffffff01";
     check("ShardRow", &shard, first_release);
@@ -29,7 +30,13 @@ fn shard_and_sessions() {
         ..raised
     };
     check("ShardRow", &apart, &format!("{first_release}28023001"));
+    let unused = proto::ShardRow {
+        is_unused: true,
+        ..apart
+    };
+    check("ShardRow", &unused, &format!("{first_release}280230014001"));
     let session = proto::SessionRow {
+        node: 0,
         acknowledged_below: 5,
         acknowledged: vec![proto::NumberRange {
             first: 7,
@@ -135,6 +142,8 @@ fn deliveries_and_records() {
         cause: Default::default(),
         is_waiting: false,
         retry_at_ms: 0,
+        open_receives: Vec::new(),
+        postponed_since_ms: 0,
     };
     check(
         "DeliveryRow",

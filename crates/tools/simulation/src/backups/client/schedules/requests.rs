@@ -124,9 +124,11 @@ impl Scheduler {
         number
     }
 
-    /// Repeats the request that created a schedule, as an SDK does if the response was lost.
+    /// Repeats the request that created a schedule, as an SDK does if the response was lost. After a
+    /// delete, the same request would not be a retry, because it creates the schedule again.
     pub(super) async fn repeat_create(&mut self, life: usize) {
-        if self.is_token_valid(life) {
+        let is_deleted = self.model().lives[life].delete_began.is_some();
+        if !is_deleted && self.is_token_valid(life) {
             self.send_create(life, true).await;
             self.model().count("late creates", 1);
         }
@@ -336,5 +338,6 @@ fn request<'a>(
         definition,
         token,
         base_url: "",
+        is_declared: false,
     }
 }
