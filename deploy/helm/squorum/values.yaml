@@ -111,7 +111,8 @@ backup:
   # A backup is kept if either rule selects it.
   keep: 24
   keepDays: 7
-  timeoutSeconds: 21600
+  # The time after which a backup Job is stopped, or 0 for no limit.
+  timeoutSeconds: 0
   # Once the cluster has a backup, a Job fails if the target contains none. To change the target, set
   # this until the first backup has been written there.
   newTarget: false

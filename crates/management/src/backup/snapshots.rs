@@ -18,18 +18,21 @@ use tokio::time::{Instant, sleep};
 
 use super::leader::PausedGroup;
 
-/// Maximum number of snapshots. Taking another one releases the oldest.
+/// Maximum number of snapshots. Taking another one [displaces](displaced) one of them.
 const SNAPSHOTS_MAX: usize = 4;
 /// A snapshot keeps deleted rows on disk, so it is released once it has not been read for this long.
+/// A running backup reads from each of its snapshots every few seconds, whatever else it is doing.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(120);
+/// A snapshot that has not been read for this long has probably been abandoned.
+const ABANDONED_AFTER: Duration = Duration::from_secs(30);
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum number of chunks in one response to `ListChunks`.
 const PAGE_CHUNKS: usize = 8;
 /// Maximum number of concurrent reads, which limits the CPU time that backups take from clients.
 const READS_MAX: usize = 2;
 
-const RELEASED: &str = "it no longer holds the snapshot, because it restarted, the backup stalled \
-                        for two minutes, or several newer backups have started";
+const RELEASED: &str = "it no longer holds the snapshot, because it restarted, it did not hear \
+                        from the command for two minutes, or too many backups are running";
 pub(super) const DISK_TIGHT: &str =
     "its disk is nearly full, and a backup would keep it from freeing space";
 
@@ -73,7 +76,12 @@ impl HeldSnapshots {
     ) {
         let mut held = self.held.lock();
         if held.len() == SNAPSHOTS_MAX {
-            held.pop_front();
+            let idle_times = held.iter().map(|it| match it.read {
+                Ok(_) => it.used_at.elapsed(),
+                Err(_) => Duration::MAX,
+            });
+            let index = displaced(&Vec::from_iter(idle_times));
+            held.remove(index);
         }
         let groups = paused.iter().map(|group| group.id);
         let groups = groups.chain(empty.iter().copied()).collect();
@@ -194,10 +202,33 @@ impl HeldSnapshots {
     }
 }
 
+/// Chooses the snapshot that a new one replaces, given their idle times from oldest to newest.
+///
+/// If none has been abandoned, this is the newest. Otherwise, no backup would ever finish if backups
+/// were started more often than they can be completed.
+fn displaced(idle_times: &[Duration]) -> usize {
+    let idlest = idle_times.iter().enumerate().max_by_key(|(_, it)| **it);
+    let abandoned = idlest.filter(|(_, it)| **it >= ABANDONED_AFTER);
+    abandoned.map_or(idle_times.len().saturating_sub(1), |(index, _)| index)
+}
+
 /// Splits a result into the fields of an RPC response, in which an empty failure means success.
 pub(super) fn or_failure<T: Default>(result: Result<T, String>) -> (T, String) {
     match result {
         Ok(value) => (value, String::new()),
         Err(failure) => (T::default(), failure),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_snapshot_displaces_an_abandoned_one_or_else_the_newest() {
+        let displaced = |seconds: [u64; 4]| displaced(&seconds.map(Duration::from_secs));
+        assert_eq!(displaced([5, 40, 90, 1]), 2);
+        assert_eq!(displaced([30, 0, 0, 0]), 0);
+        assert_eq!(displaced([29, 5, 9, 0]), 3);
     }
 }

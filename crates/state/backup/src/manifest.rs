@@ -9,6 +9,7 @@
 
 use bytes::Bytes;
 use prost::Message;
+use squorum_meta::command::RESTORED_BYTES_MAX;
 use squorum_proto::backup::{ChunkReference, Manifest};
 use squorum_types::{FEATURE_LEVEL, GroupId};
 
@@ -69,6 +70,23 @@ pub fn check_feature_level(manifest: &Manifest) -> Result<(), FormatError> {
     match manifest.feature_level {
         ..=FEATURE_LEVEL => Ok(()),
         level => Err(FormatError::NewerFeatureLevel(level)),
+    }
+}
+
+/// Checks that a backup whose manifest file has `file_bytes` bytes is small enough to be restored.
+pub fn check_size(manifest: &Manifest, file_bytes: usize) -> Result<(), FormatError> {
+    let metadata = chunks(manifest).filter(|(group, _)| *group == GroupId::META);
+    let metadata_bytes = metadata.map(|(_, chunk)| chunk.bytes).sum();
+    let limits = [
+        ("manifest", file_bytes as u64, BYTES_MAX as u64),
+        ("metadata", metadata_bytes, RESTORED_BYTES_MAX),
+    ];
+    match limits.into_iter().find(|(_, bytes, limit)| bytes > limit) {
+        Some((part, _, limit)) => Err(FormatError::Invalid(format!(
+            "the backup could not be restored, because its {part} exceeds the limit of {} MiB",
+            limit >> 20
+        ))),
+        None => Ok(()),
     }
 }
 

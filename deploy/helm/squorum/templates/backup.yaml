@@ -98,7 +98,9 @@ spec:
     metadata: {{- $jobMetadata | nindent 6 }}
     spec:
       backoffLimit: 2
-      activeDeadlineSeconds: {{ int .Values.backup.timeoutSeconds }}
+      {{- with int .Values.backup.timeoutSeconds }}
+      activeDeadlineSeconds: {{ . }}
+      {{- end }}
       template: {{- include "squorum.jobPod" (list . "backup" (include "squorum.backupSpec" .)) | nindent 8 }}
 ---
 # This is never scheduled. It is a template for `kubectl create job --from`.

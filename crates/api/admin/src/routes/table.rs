@@ -580,9 +580,10 @@ fn backups() -> Vec<Route> {
         Route::post("/backup", Cluster(BACKUP), backup::step)
             .hosts(Hosts::Any)
             .summary("Begins or ends a backup.")
-            .details("`squorum backup create` uses this route and the next two. A snapshot is \
-                released if it is not read for two minutes. Status 503 means that the request can \
-                be repeated.")
+            .details("`squorum backup create` uses this route and the next two. A node \
+                releases its snapshot if it is not read for two minutes, so the command regularly \
+                reads the empty chunk at `start=ff` from each node. Status 503 means that the \
+                request can be repeated.")
             .request::<BackupStep>()
             .response::<BackupBegun>()
             .response::<BackupEnded>(),

@@ -89,3 +89,24 @@ fn a_manifest_in_a_newer_format_is_reported_as_such() {
     file.extend(Digest::of(&file).0);
     assert_eq!(manifest::decode(&file), Err(FormatError::NewerFormat(2)));
 }
+
+#[test]
+fn a_backup_that_is_too_large_to_restore_is_detected() {
+    let with_metadata = |chunks| {
+        let chunk = squorum_backup::ChunkReference {
+            bytes: 1 << 20,
+            ..Default::default()
+        };
+        let group = squorum_backup::Group {
+            position: None,
+            chunks: vec![chunk; chunks],
+        };
+        Manifest {
+            groups: vec![group],
+            ..Default::default()
+        }
+    };
+    assert!(manifest::check_size(&with_metadata(512), manifest::BYTES_MAX).is_ok());
+    assert!(manifest::check_size(&with_metadata(513), 0).is_err());
+    assert!(manifest::check_size(&with_metadata(1), manifest::BYTES_MAX + 1).is_err());
+}

@@ -13,7 +13,8 @@ use crate::{Progress, RepositoryError};
 
 /// Timeout for one request. It is longer than the node's own timeouts.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(30);
-/// A request is repeated for this long, which covers an election or the restart of a node.
+/// A request is repeated for this long after its first failure, which covers an election or the
+/// restart of a node.
 const RETRY_PERIOD: Duration = Duration::from_secs(30);
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 /// The user is told about a delay once it has lasted this long.
@@ -54,6 +55,7 @@ impl<'a> Cluster<'a> {
         send: impl Fn() -> Result<T, RequestError>,
     ) -> Result<T, RepositoryError> {
         let (started_at, mut has_explained) = (Instant::now(), false);
+        let mut failed_at = None;
         loop {
             let result = send();
             if matches!(result, Ok(_) | Err(RequestError::Rejected { .. })) {
@@ -62,7 +64,8 @@ impl<'a> Cluster<'a> {
             match result {
                 Ok(value) => return Ok(value),
                 Err(error)
-                    if !self.is_temporary(&error) || started_at.elapsed() >= RETRY_PERIOD =>
+                    if !self.is_temporary(&error)
+                        || failed_at.get_or_insert_with(Instant::now).elapsed() >= RETRY_PERIOD =>
                 {
                     return Err(explain(error));
                 }
