@@ -46,9 +46,8 @@ pub struct WrappedKey {
 }
 
 pub(super) fn not_empty() -> BackupError {
-    let reason = "the cluster has already held messages or schedules, so it cannot be restored; \
-                  start a new cluster with empty data directories and without declared schedules, \
-                  and restore into that";
+    let reason = "the cluster has already held messages or schedules from clients, so it cannot be \
+                  restored; start a new cluster with empty data directories, and restore into that";
     BackupError::Rejected(reason.to_owned())
 }
 
@@ -111,31 +110,6 @@ impl Backups {
                 "no replica of {group} responded"
             ))),
             None => Ok(()),
-        }
-    }
-
-    /// Checks that every node has space for its share of the backup, assuming even shares.
-    pub(super) fn check_space(&self, plan: &RestorePlan) -> Result<(), BackupError> {
-        let gateway = &self.gateway;
-        let membership = gateway.cluster.membership.get();
-        let members = membership.active().count().max(1);
-        let replicas = membership.policy().replicas_max.min(members);
-        let share_bytes = plan.bytes.saturating_mul(replicas as u64) / members as u64;
-        let disks = gateway.disks.usable_bytes().into_iter();
-        match disks.min_by_key(|(_, usable_bytes)| *usable_bytes) {
-            Some((node, usable_bytes)) if usable_bytes < share_bytes => {
-                let for_each = if replicas < members {
-                    " for each node"
-                } else {
-                    ""
-                };
-                Err(BackupError::Rejected(format!(
-                    "the backup holds {} MiB{for_each}, but node {node} has space for only {} MiB",
-                    share_bytes.div_ceil(1 << 20),
-                    usable_bytes >> 20
-                )))
-            }
-            _ => Ok(()),
         }
     }
 

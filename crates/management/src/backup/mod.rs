@@ -6,6 +6,7 @@
 //! snapshots  holds a leader's snapshots and reads chunks from them
 //! restore    loads a backup into the cluster through the Raft logs
 //! admission  checks that the cluster can accept a backup
+//! space      keeps a restore within the space on the disks
 //! growth     adds the shards that a backup needs
 //! salvage    combines the replicas of stopped nodes
 //! ```
@@ -22,6 +23,7 @@ mod restore;
 pub mod salvage;
 mod shard_steps;
 mod snapshots;
+mod space;
 
 use std::fmt;
 use std::sync::Arc;

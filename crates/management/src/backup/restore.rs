@@ -28,7 +28,6 @@ use squorum_types::{GroupId, ShardId};
 
 use super::BackupError;
 use super::admission::{RestorePlan, not_empty};
-use squorum_node::disk_admission::EMPTY_QUEUE;
 use squorum_node::error::unexpected_outcome;
 
 /// Maximum number of access keys that the result of a restore lists.
@@ -157,9 +156,7 @@ impl Backups {
     ) -> Result<GroupProgress, BackupError> {
         // The metadata is small, so any shard's disks are a sufficient check for it.
         let stored_in = self.shard(group)?.unwrap_or(ShardId(0));
-        self.gateway
-            .disks
-            .admit(stored_in, EMPTY_QUEUE, contents.len() as u64)?;
+        self.admit_chunk(stored_in, &contents).await?;
         let rows = chunk::decode(contents).map_err(|it| BackupError::Rejected(it.to_string()))?;
         match self.shard(group)? {
             Some(shard) => {

@@ -205,6 +205,7 @@ impl Store for RocksStore {
     type Snapshot = RocksSnapshot;
 
     fn commit(&self, batch: WriteBatch) -> Result<(), StoreError> {
+        disk::check_space(&self.db, &batch)?;
         let committed = self.db.bodies.commit(&self.db, &batch);
         committed.map_err(|error| self.db.damage.note(error))
     }
@@ -272,6 +273,11 @@ impl Store for RocksStore {
 
     fn disk_needs(&self) -> DiskNeeds {
         disk::needs(&self.db, self.shared.disk_needs)
+    }
+
+    fn disk_needs_growth_bytes(&self) -> u64 {
+        let bytes_max = self.shared.disk_needs.compaction_bytes;
+        bytes_max.saturating_sub(self.disk_needs().compaction_bytes)
     }
 
     fn stored_bytes(&self) -> u64 {

@@ -160,6 +160,7 @@ forward_store! {
     fn memory_bytes() -> u64;
     fn failure() -> Option<StoreError>;
     fn disk_needs() -> DiskNeeds;
+    fn disk_needs_growth_bytes() -> u64;
     fn stored_bytes() -> u64;
     fn disk_bytes(ranges: &[Range<Bytes>]) -> Vec<u64>;
     fn reclaim(bytes_max: u64) -> Result<bool, StoreError>;

@@ -122,6 +122,12 @@ pub trait Store: View + Clone + Send + Sync + 'static {
         DiskNeeds::default()
     }
 
+    /// Returns the amount by which the [`disk_needs`](Self::disk_needs) can still grow as rows are
+    /// added.
+    fn disk_needs_growth_bytes(&self) -> u64 {
+        0
+    }
+
     /// Returns the approximate size of all rows, including those that have not been flushed yet.
     fn stored_bytes(&self) -> u64 {
         0
