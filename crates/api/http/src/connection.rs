@@ -30,6 +30,7 @@ use super::origin::{Origin, Source};
 use super::request_body::{self, RequestBody, RequestBodyError};
 use super::response_body::{ResponseBody, ResponseMemoryExhausted};
 use super::shared::Shared;
+use super::stream::HangUp;
 
 /// A duration long enough that it never elapses. It is used when no maximum connection age is
 /// configured.
@@ -214,7 +215,7 @@ impl Connection {
 pub(crate) async fn serve<H: Handler>(
     handler: Arc<H>,
     connection: Connection,
-    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+    stream: impl AsyncRead + AsyncWrite + HangUp + Send + Unpin + 'static,
     mut shutdown: watch::Receiver<bool>,
 ) {
     let (limits, peers) = (connection.shared.limits, connection.peers);

@@ -366,6 +366,12 @@ impl Exchange {
         bytes
     }
 
+    /// Returns `true` if a response that is being written has a callback.
+    pub(super) fn reports_sending(&self) -> bool {
+        let state = self.state();
+        state.outgoing.iter().any(|(it, _)| it.on_sent.is_some())
+    }
+
     pub(super) fn wrote(&self, bytes: usize) {
         self.state().written_bytes += bytes as u64;
     }

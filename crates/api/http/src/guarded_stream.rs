@@ -10,6 +10,7 @@ use super::exchange::{Exchange, Phase};
 use super::limits::BUFFER_BYTES_MAX;
 use super::memory::Lease;
 use super::shared::Shared;
+use super::stream::HangUp;
 
 /// Every connection can use a read buffer of this size without reserving memory from the pool.
 const READ_BUFFER_BYTES_FREE: usize = 16 * 1024;
@@ -151,6 +152,17 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> GuardedStream<IO> {
     }
 }
 
+impl<IO: HangUp> GuardedStream<IO> {
+    /// Fails if a response would be reported as sent although its client has gone. The kernel accepts
+    /// the first write to a connection that the client has closed.
+    fn check_client(&self) -> io::Result<()> {
+        match self.exchange.reports_sending() && self.stream.has_hung_up() {
+            true => Err(io::ErrorKind::BrokenPipe.into()),
+            false => Ok(()),
+        }
+    }
+}
+
 impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncRead for GuardedStream<IO> {
     fn poll_read(
         mut self: Pin<&mut Self>,
@@ -188,12 +200,13 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncRead for GuardedStream<IO> {
     }
 }
 
-impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncWrite for GuardedStream<IO> {
+impl<IO: AsyncRead + AsyncWrite + HangUp + Unpin> AsyncWrite for GuardedStream<IO> {
     fn poll_write(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
+        self.check_client()?;
         let result = Pin::new(&mut self.stream).poll_write(cx, bytes);
         self.after_write(cx, result, || bytes.len())
     }
@@ -203,6 +216,7 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncWrite for GuardedStream<IO> {
         cx: &mut Context<'_>,
         slices: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
+        self.check_client()?;
         let result = Pin::new(&mut self.stream).poll_write_vectored(cx, slices);
         self.after_write(cx, result, || slices.iter().map(|it| it.len()).sum())
     }
@@ -234,11 +248,17 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncWrite for GuardedStream<IO> {
 mod tests {
     use std::time::Duration;
 
-    use tokio::io::{AsyncWriteExt, BufWriter, duplex};
+    use tokio::io::{AsyncWriteExt, BufWriter, DuplexStream, duplex};
     use tokio::time::timeout;
 
     use super::*;
     use crate::{Ingress, Limits};
+
+    impl HangUp for BufWriter<DuplexStream> {
+        fn has_hung_up(&self) -> bool {
+            false
+        }
+    }
 
     #[tokio::test]
     async fn flushing_to_a_stalled_client_times_out() -> io::Result<()> {

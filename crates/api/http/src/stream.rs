@@ -5,6 +5,7 @@ use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -45,6 +46,23 @@ impl Stream {
 
     pub(crate) fn is_encrypted(&self) -> bool {
         matches!(self, Stream::Encrypted(_))
+    }
+}
+
+/// A stream that can tell whether the client has closed it, without reading from it.
+pub(crate) trait HangUp {
+    fn has_hung_up(&self) -> bool;
+}
+
+impl HangUp for Stream {
+    /// Asks the kernel, because the runtime's view is out of date after the process has been paused.
+    fn has_hung_up(&self) -> bool {
+        let socket = match self {
+            Stream::Plain(stream) => stream,
+            Stream::Encrypted(stream) => stream.get_ref().0,
+        };
+        let mut sockets = [PollFd::new(socket, PollFlags::RDHUP)];
+        poll(&mut sockets, Some(&Timespec::default())).is_ok_and(|ready| ready > 0)
     }
 }
 

@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use http::{Request, Response};
@@ -177,4 +177,38 @@ async fn clients_cannot_block_shutdown() {
     port.handler.begun.notified().await;
     port.end.send(()).unwrap();
     timeout(TEST_TIMEOUT, port.server).await.unwrap().unwrap();
+}
+
+/// A handler that closes its client's socket just before it responds, so that the runtime has no chance
+/// to notice.
+struct Abandoned(Mutex<Option<(std::net::TcpStream, oneshot::Sender<()>)>>);
+
+impl Handler for Abandoned {
+    async fn respond(
+        &self,
+        _: Request<Incoming>,
+        connection: &Connection,
+    ) -> Response<ResponseBody> {
+        let (client, sent) = self.0.lock().unwrap().take().unwrap();
+        drop(client);
+        let on_sent = Box::new(move || sent.send(()).unwrap());
+        Response::new(connection.body("late".into(), Some(on_sent)).unwrap())
+    }
+}
+
+#[tokio::test]
+async fn a_response_to_a_client_that_has_gone_is_not_reported_as_sent() {
+    let server = Server::bind(SocketAddr::from(([127, 0, 0, 1], 0)), UNBOUNDED);
+    let server = server.await.unwrap();
+    let mut client = TcpStream::connect(server.handle().local_address())
+        .await
+        .unwrap();
+    client
+        .write_all(b"GET / HTTP/1.1\r\nHost: a\r\n\r\n")
+        .await
+        .unwrap();
+    let (sent, was_sent) = oneshot::channel();
+    let handler = Abandoned(Mutex::new(Some((client.into_std().unwrap(), sent))));
+    tokio::spawn(server.run(Arc::new(handler), std::future::pending()));
+    assert!(timeout(TEST_TIMEOUT, was_sent).await.unwrap().is_err());
 }
