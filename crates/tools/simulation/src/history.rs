@@ -146,8 +146,10 @@ pub struct History {
     pub empty_receives: Vec<EmptyReceive>,
     pub counts: Vec<Counted>,
     pub unknown_receives: Vec<ReceiveUnknown>,
-    /// The queues that have a redrive policy.
-    pub redrive_sources: BTreeSet<QueueNumber>,
+    /// The queues that have a redrive policy, with their maximum receive counts.
+    pub redrive_sources: BTreeMap<QueueNumber, usize>,
+    /// The times at which a node started again, having forgotten which receives reached their clients.
+    pub restarts_ms: Vec<u64>,
     /// The invalid responses that clients noticed while the simulation was running.
     pub faults: Vec<String>,
     /// The requests that failed as unavailable or were interrupted, and the reasons.
@@ -231,15 +233,21 @@ impl<'a> Message<'a> {
             .any(|received| received.is_dead_letter())
     }
 
-    /// Returns `true` if the message was dead-lettered before any consumer had received it. Its
-    /// first delivery is then from the dead-letter queue, or has the new ID that a redrive assigns.
-    pub fn was_dead_lettered_unseen(&self) -> bool {
-        self.receives.first().is_some_and(|first| {
-            let is_redriven = self.sends.iter().any(
-                |sent| matches!(sent.outcome, SendOutcome::Acknowledged { id, .. } if id != first.id),
-            );
-            first.is_dead_letter() || is_redriven
-        })
+    /// If the message was dead-lettered, returns how often consumers had received it, and a time by
+    /// which it had left its queue. It reappears in the dead-letter queue, or with the new ID that a
+    /// redrive assigns.
+    pub fn receives_before_dead_lettering(&self) -> Option<(usize, u64)> {
+        let sent_id = self.sends.iter().find_map(|sent| match sent.outcome {
+            SendOutcome::Acknowledged { id, .. } => Some(id),
+            _ => None,
+        });
+        let has_moved =
+            |it: &Received| it.is_dead_letter() || sent_id.is_some_and(|id| id != it.id);
+        let moved = self.receives.iter().filter(|it| has_moved(it));
+        let moved_ms = moved.map(|it| it.interval.ended_ms).min()?;
+        let earlier = self.receives.iter().filter(|it| !has_moved(it));
+        let handles = BTreeSet::from_iter(earlier.map(|it| &it.handle));
+        Some((handles.len(), moved_ms))
     }
 
     /// Returns the earliest time at which the message may have been deleted. Rejected deletes are
@@ -283,6 +291,13 @@ impl<'a> Message<'a> {
 }
 
 impl History {
+    /// Returns `true` if a node that may have received `message` for a client restarted by `until_ms`.
+    /// Nothing can then tell whether the client got it, so the receive counts.
+    pub fn may_have_forgotten(&self, message: &Message<'_>, until_ms: u64) -> bool {
+        let lifetime = message.first_attempt_ms().unwrap_or(0)..=until_ms;
+        self.restarts_ms.iter().any(|it| lifetime.contains(it))
+    }
+
     pub fn overlaps_outage(&self, call: Interval) -> bool {
         let mut outages = self.outages.iter();
         outages.any(|outage| outage.began_ms <= call.ended_ms && call.began_ms <= outage.ended_ms)
@@ -312,7 +327,7 @@ impl History {
             }
         }
         for ((queue, _), message) in &mut messages {
-            message.can_be_dead_lettered = self.redrive_sources.contains(queue);
+            message.can_be_dead_lettered = self.redrive_sources.contains_key(queue);
             message.receives.sort_by_key(|r| r.interval.began_ms);
             for changes in message.changes.values_mut() {
                 changes.sort_by_key(|changed| changed.interval.began_ms);

@@ -5,6 +5,7 @@
 //! every possible outcome, so there are no false positives.
 
 pub(crate) mod availability;
+mod dead_letters;
 mod delivery;
 mod existence;
 mod fifo;
@@ -49,6 +50,9 @@ pub struct OracleOptions {
     /// Whether the run starts below `Feature::OlderHandleChanges`, where undoing a receive discards a
     /// visibility change that followed the end of an earlier delivery.
     pub(crate) discards_late_changes: bool,
+    /// Whether the run starts below `Feature::ConfirmedReceives`, where a receive cannot be undone once
+    /// its visibility timeout has expired.
+    pub(crate) counts_unconfirmed_receives: bool,
     /// How far a delay or timeout may be off before we report a violation.
     pub clock_skew_ms: u64,
     /// Maximum time that a long poll may take to notice that a message is available.
@@ -76,6 +80,7 @@ pub fn check(history: &History, rules: &OracleOptions) -> Vec<Violation> {
     for (key, message) in &messages {
         violations.extend(existence::check(*key, message, rules));
         violations.extend(delivery::check(*key, message, rules));
+        violations.extend(dead_letters::check(*key, message, history, rules));
     }
     violations.extend(fifo::check(&messages));
     violations.extend(visible::check(history, &messages, rules));

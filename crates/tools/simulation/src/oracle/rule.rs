@@ -16,6 +16,8 @@ pub enum Rule {
     /// A message is not redelivered before its visibility timeout and its retry delay have expired,
     /// and a schedule does not run before its time
     Early,
+    /// A receive that reached no client does not count toward dead-lettering, unless its node restarts
+    Unseen,
     /// A queue keeps its `max-rate`, `max-in-flight` and `max-messages` across all partitions
     Limit,
     /// A paused queue delivers nothing
@@ -34,7 +36,7 @@ pub enum Rule {
     Latency,
     /// Message counts reflect all acknowledged operations
     Miscounted,
-    /// A function that is only unavailable causes no dead letters, unless a fault affects its runner
+    /// A function that is only unavailable causes no dead letters, unless its runner restarts
     Outage,
     /// Clients receive valid responses within the timeout
     Client,

@@ -13,6 +13,7 @@ use crate::history::{
 const OPTIONS: OracleOptions = OracleOptions {
     has_low_move_limit: false,
     discards_late_changes: false,
+    counts_unconfirmed_receives: false,
     clock_skew_ms: 20,
     find_ms: 500,
     visibility_timeout_ms_max: 2_000,
@@ -358,14 +359,14 @@ fn counts_must_match_the_history() {
 }
 
 #[test]
-fn only_an_outage_explains_a_dead_letter_that_no_client_received() {
+fn only_a_restart_explains_a_dead_letter_that_no_client_received() {
     let other = received(2, 1, 1_000, None);
     let mut dead = received(1, 2, 9_000, None);
     dead.queue = 7;
     let deletes = vec![deleted(&other, 1_100), deleted(&dead, 9_100)];
     let sends = vec![sent(1, 0, None), sent(2, 0, None)];
     let mut history = history(sends, vec![other, dead], deletes);
-    history.redrive_sources = [0].into();
+    history.redrive_sources = [(0, 1)].into();
     history.empty_receives.push(EmptyReceive {
         queue: 0,
         interval: interval(5_000),
@@ -376,11 +377,11 @@ fn only_an_outage_explains_a_dead_letter_that_no_client_received() {
         interval: interval(5_000),
     });
     let both = [Rule::Hidden, Rule::Miscounted];
-    assert_eq!(broken(&history), both);
-    // An outage explains nothing unless a receive ran during it.
-    history.outages = vec![interval(2_000)];
-    assert_eq!(broken(&history), both);
     history.outages = vec![interval(1_000)];
+    assert_eq!(broken(&history), [Rule::Unseen, both[0], both[1]]);
+    history.restarts_ms = vec![6_000];
+    assert_eq!(broken(&history), both);
+    history.restarts_ms = vec![2_000];
     assert_eq!(broken(&history), NONE);
     // A message that its own queue delivers later was there all along, unless it was redriven.
     history.receives[1].queue = 0;
@@ -394,6 +395,23 @@ fn only_an_outage_explains_a_dead_letter_that_no_client_received() {
 }
 
 #[test]
+fn a_dead_letter_must_have_had_all_of_its_deliveries() {
+    let (first, mut dead) = (received(1, 1, 1_100, None), received(1, 2, 9_000, None));
+    dead.queue = 7;
+    let deletes = vec![deleted(&dead, 9_100)];
+    let mut history = history(vec![sent(1, 1_000, None)], vec![first, dead], deletes);
+    history.redrive_sources = [(0, 2)].into();
+    history.restarts_ms = vec![500, 9_500];
+    history.unknown_receives.push(ReceiveUnknown {
+        queue: 0,
+        interval: interval(4_000),
+    });
+    assert_eq!(broken(&history), [Rule::Unseen]);
+    history.receives.push(received(1, 3, 4_000, None));
+    assert_eq!(broken(&history), NONE);
+}
+
+#[test]
 fn a_dead_letter_is_checked_as_the_same_message() {
     let group = Some("a");
     let (first, mut dead) = (received(1, 1, 100, group), received(1, 2, 2_500, group));
@@ -402,7 +420,7 @@ fn a_dead_letter_is_checked_as_the_same_message() {
     let deletes = vec![deleted(&dead, 2_600), deleted(&next, 2_300)];
     let sends = vec![sent(1, 0, group), sent(2, 50, group)];
     let mut history = history(sends, vec![first, next, dead], deletes);
-    history.redrive_sources = [0].into();
+    history.redrive_sources = [(0, 1)].into();
     assert_eq!(broken(&history), NONE);
     // It's a violation to dead-letter a message while it is still in flight.
     history.receives[2].interval = interval(1_000);

@@ -29,17 +29,11 @@ pub(super) fn check(
     hidden.chain(miscounted).collect()
 }
 
-/// Returns `true` if a receive on `queue` that began by `until_ms` overlapped an outage.
-///
-/// The gateway gives up on a shard that loses its majority, and the call can succeed on another
-/// partition. The first shard may still apply the receive, so its messages may be dead-lettered
-/// although no client saw them or an error.
-fn received_during_outage(history: &History, queue: QueueNumber, until_ms: u64) -> bool {
-    let with_messages = history.receives.iter().map(|it| (it.queue, it.interval));
-    let empty = history.empty_receives.iter();
-    let mut calls = with_messages.chain(empty.map(|it| (it.queue, it.interval)));
-    calls
-        .any(|(of, call)| of == queue && call.began_ms <= until_ms && history.overlaps_outage(call))
+/// Returns `true` if a message was dead-lettered before any client had received it, and a restart by
+/// `until_ms` explains that.
+fn is_forgotten(message: &Message<'_>, history: &History, until_ms: u64) -> bool {
+    matches!(message.receives_before_dead_lettering(), Some((0, _)))
+        && history.may_have_forgotten(message, until_ms)
 }
 
 /// Checks whether a receive came back empty even though a message was available.
@@ -68,7 +62,7 @@ fn hidden(
         return None;
     }
     // A receive stops at a dead letter that no longer fits into its entry.
-    if rules.has_low_move_limit && history.redrive_sources.contains(&nothing.queue) {
+    if rules.has_low_move_limit && history.redrive_sources.contains_key(&nothing.queue) {
         return None;
     }
     let of_queue = (nothing.queue, Tag(0))..(nothing.queue + 1, Tag(0));
@@ -88,8 +82,7 @@ fn hidden(
             && message
                 .acknowledged_ms()
                 .is_some_and(|at_ms| at_ms < known_ms)
-            && !(message.was_dead_lettered_unseen()
-                && received_during_outage(history, nothing.queue, ended_ms))
+            && !is_forgotten(message, history, ended_ms)
     })?;
     let text = format!(
         "queue {} returned no messages at {ended_ms} ms, but message {} was available",
@@ -109,13 +102,11 @@ fn miscounted(
 ) -> Option<Violation> {
     let Interval { began_ms, ended_ms } = counted.interval;
     let of_queue = (counted.queue, Tag(0))..(counted.queue + 1, Tag(0));
-    // A receive with an unknown outcome could have moved any message to the dead-letter queue,
-    // which would lower the count.
-    let in_doubt = history
-        .unknown_receives
-        .iter()
-        .any(|unknown| unknown.queue == counted.queue && unknown.interval.began_ms <= ended_ms);
-    let after_outage = received_during_outage(history, counted.queue, ended_ms);
+    // At the previous feature level, a receive with an unknown outcome could have moved any message to
+    // the dead-letter queue, which would lower the count.
+    let mut unknown = history.unknown_receives.iter();
+    let in_doubt = rules.counts_unconfirmed_receives
+        && unknown.any(|it| it.queue == counted.queue && it.interval.began_ms <= ended_ms);
     let (mut least, mut most) = (0, 0);
     for (_, message) in messages.range(of_queue) {
         let existed = message.acknowledged_ms().is_some_and(|at| at < began_ms);
@@ -129,7 +120,7 @@ fn miscounted(
         let mut received = message.receives.iter();
         let was_received = in_doubt
             || received.any(|r| r.interval.began_ms <= ended_ms)
-            || (after_outage && message.was_dead_lettered_unseen());
+            || is_forgotten(message, history, ended_ms);
         let may_be_dead = message.can_be_dead_lettered && was_received;
         least += u64::from(existed && !may_be_gone && !may_be_dead);
         most += u64::from(may_exist && !is_gone);

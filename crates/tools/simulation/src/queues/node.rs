@@ -14,10 +14,13 @@ use tokio::sync::watch;
 
 use super::push::{self, PushPlan};
 use super::{SHARDS, Shared, call};
+use crate::environment::elapsed_ms;
 use crate::machine::{Machine, Process, write_log};
 use crate::world::{SimDialer, address_of, listen, node_names};
 
 const CHECKPOINT_LOG_BYTES: u64 = 64 << 10;
+/// This is short enough for the longer faults to outlast it.
+const CONFIRMATION_WAIT_MS: u64 = 2_000;
 
 /// Reports the free space on the simulated log disk, which the node gossips to other members.
 struct LogDisk(Machine);
@@ -97,6 +100,13 @@ pub(super) async fn start(
         push: Arc::new(push.unwrap_or_default()),
         ..NodeOptions::new(machine.node_id(), machine.scratch())
     };
+    options.limits.confirmation_wait_ms = CONFIRMATION_WAIT_MS;
+    if options.incarnation.is_none_or(|it| it.boot_count > 1) {
+        shared
+            .recorder
+            .record(|it| it.restarts_ms.push(elapsed_ms()));
+        shared.push.lock().record_restart();
+    }
     if layout.scales_session_limit {
         options.limits.sessions_max = options.limits.sessions_max * layout.machines / MEMBERS_MAX;
     }

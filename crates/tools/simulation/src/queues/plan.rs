@@ -159,6 +159,7 @@ impl Plan {
         OracleOptions {
             has_low_move_limit: self.moved_bytes_max.is_some(),
             discards_late_changes: self.starts_with_old_version,
+            counts_unconfirmed_receives: self.starts_with_old_version,
             clock_skew_ms: skew_ms + 20,
             find_ms: 1_000,
             visibility_timeout_ms_max: self.visibility_timeout_ms_max(),

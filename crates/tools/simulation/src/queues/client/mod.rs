@@ -71,7 +71,15 @@ pub(super) async fn run(shared: Shared, seed: u64) -> turmoil::Result {
         creator.create(queue).await;
     }
     shared.recorder.record(|history| {
-        let sources = shared.plan.queues.iter().filter_map(|queue| queue.source);
+        let sources = shared
+            .plan
+            .queues
+            .iter()
+            .enumerate()
+            .filter_map(|(number, queue)| {
+                let policy = queue.attributes.redrive_policy.as_ref()?;
+                Some((number, policy.receives_max as usize))
+            });
         history.redrive_sources = sources.collect();
     });
     let mut pushers = Vec::new();

@@ -180,9 +180,8 @@ impl Checker {
             }
             Event::Undone(seq, number) => {
                 let message = partition.messages.get_mut(&seq);
-                let message = message.filter(|it| it.delivery_number == number);
-                let deadline_ms = message.and_then(|it| it.deadline_ms.take());
-                self.count("undone deliveries", deadline_ms.is_some());
+                let was_in_flight = message.is_some_and(|it| it.undo(number));
+                self.count("undone deliveries", was_in_flight);
             }
             Event::Changed { seq, timeout_ms } => {
                 let message = partition.messages.get_mut(&seq);
@@ -388,6 +387,18 @@ impl Checker {
         let clock_ms = self.partitions[index].clock_ms;
         let text = format!("at {clock_ms} partition {index} {text}");
         self.violations.push(Violation::new(rule, text));
+    }
+}
+
+impl Message {
+    /// Takes back a delivery, which may have timed out. Returns `true` if it was still in flight.
+    fn undo(&mut self, delivery_number: u64) -> bool {
+        self.receive_count = self.receive_count.saturating_sub(1);
+        if self.delivery_number != delivery_number {
+            return false;
+        }
+        self.retry = None;
+        self.deadline_ms.take().is_some()
     }
 }
 

@@ -201,9 +201,8 @@ impl ShardReplay {
                 }))
             }
             (Operation::Release(release), _) => {
-                let undone = self
-                    .executed
-                    .get(&(outcome.session, release.receive_number));
+                let key = (outcome.session, release.receive_number);
+                let undone = self.executed.get_mut(&key).map(std::mem::take);
                 let undone = undone.into_iter().flatten();
                 Vec::from_iter(undone.map(|it| Event::Undone(it.seq, it.delivery_number)))
             }

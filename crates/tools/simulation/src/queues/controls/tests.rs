@@ -188,6 +188,20 @@ fn the_retry_delay_grows_and_follows_both_returns_and_timeouts() {
 }
 
 #[test]
+fn a_delivery_that_is_undone_after_its_timeout_has_no_retry_delay() {
+    let after_undoing = |number| {
+        let steps = [
+            (0, 0, delivery(1, 1)),
+            (0, 1_010, Event::Undone(1, number)),
+            (0, 1_020, delivery(1, 1)),
+        ];
+        violated(RetryDelay, "min=100ms", &steps)
+    };
+    assert_eq!(after_undoing(1), []);
+    assert_eq!(after_undoing(7), [Rule::Early]);
+}
+
+#[test]
 fn a_message_must_not_vanish() {
     let counted = |stored| {
         [(

@@ -23,6 +23,10 @@ pub(in crate::queues) struct PushHistory {
     /// The number of times that a function was unavailable for a message that was sent after the
     /// faults had ended.
     pub(super) calm_refusals: u64,
+    /// The messages for which a call was not refused.
+    pub(super) accepted: BTreeSet<Key>,
+    /// The messages that had been sent when a node last restarted.
+    pub(super) before_restart: BTreeSet<Key>,
     pub(in crate::queues) progress: Progress,
 }
 
@@ -53,6 +57,10 @@ pub(in crate::queues) enum Progress {
 }
 
 impl PushHistory {
+    pub(in crate::queues) fn record_restart(&mut self) {
+        self.before_restart = self.sent.keys().copied().collect();
+    }
+
     pub(in crate::queues) fn stats(&self) -> [(&'static str, u64); 4] {
         [
             ("push calls", self.calls),

@@ -43,12 +43,13 @@ fn invented(history: &PushHistory) -> Vec<Violation> {
 
 /// Checks that an unavailable function causes no dead letters.
 ///
-/// A receive does count if its runner crashes or loses its session before it can undo the receive.
-/// That can happen before the function sees the message, so the history cannot show which messages
-/// were affected. The rule therefore covers only the messages that no fault can have affected.
+/// A fault can still make a receive count in two ways: the runner restarts before it can undo the
+/// receive, or it cannot delete a message that the function has accepted.
 fn outages(history: &PushHistory) -> Vec<Violation> {
     let is_protected = |key: &&Key| {
-        key.0 == Route::Throttled && history.sent.get(key).is_some_and(|sent| sent.is_calm)
+        let is_calm = history.sent.get(key).is_some_and(|sent| sent.is_calm);
+        let may_count = history.before_restart.contains(key) || history.accepted.contains(key);
+        key.0 == Route::Throttled && (is_calm || !may_count)
     };
     let text = "became a dead letter, although its function was only unavailable";
     let dead = history.dead_letters.iter().filter(is_protected);
@@ -140,7 +141,9 @@ mod tests {
     fn an_acknowledged_message_must_succeed_or_become_a_dead_letter() {
         let sent = [Acknowledged, Acknowledged, Unknown];
         for route in Route::ALL {
-            assert_eq!(rules(&history(route, &sent, &[0, 0], &[1])), []);
+            let mut with_dead_letter = history(route, &sent, &[0, 0], &[1]);
+            with_dead_letter.accepted.insert((route, Tag(1)));
+            assert_eq!(rules(&with_dead_letter), []);
             assert_eq!(rules(&history(route, &sent, &[0], &[])), [Rule::Lost]);
         }
     }
@@ -171,8 +174,10 @@ mod tests {
     }
 
     #[test]
-    fn an_unavailable_function_causes_no_dead_letters_without_faults() {
+    fn an_unavailable_function_causes_no_dead_letters_without_a_restart() {
         let mut history = history(Route::Throttled, &[Acknowledged], &[], &[0]);
+        assert_eq!(rules(&history), [Rule::Outage]);
+        history.record_restart();
         assert_eq!(rules(&history), []);
         history.sent.values_mut().for_each(|it| it.is_calm = true);
         assert_eq!(rules(&history), [Rule::Outage]);

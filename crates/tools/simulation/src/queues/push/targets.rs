@@ -173,6 +173,7 @@ impl Targets {
             let is_calm = history.sent.get(&key).is_some_and(|sent| sent.is_calm);
             history.calm_refusals += u64::from(is_refused && is_calm);
             history.offered.insert(key);
+            history.accepted.extend((!is_refused).then_some(key));
         }
     }
 }
