@@ -3,7 +3,7 @@ use std::sync::Arc;
 use squorum_cluster::{Balancer, ClusterPeers, FitnessMonitor};
 use squorum_consensus::RaftGroup;
 use squorum_log::Log;
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 
 use crate::operations::{Gateway, Management, WeakGateway};
@@ -11,16 +11,17 @@ use crate::options::NodeOptions;
 use crate::repair::{Repairer, Scrubber};
 use crate::replicas::GroupParts;
 use crate::workers::{
-    Checkpointer, Confirmer, Controller, KeyRewrapper, KeyUseRecorder, KmsKeyManager,
-    LevelUpgrader, LoadSampler, MembershipWorker, Mover, NodeLeaderships, PrincipalSweeper,
-    Rebalancer, ReplicaManager, RestoreFollower, ShardOpener, TlsEnforcer, UsageRefresher,
-    Watchdog, Widener,
+    Checkpointer, Confirmer, Controller, DELIVERY_BYTES_MAX, KeyRewrapper, KeyUseRecorder,
+    KmsKeyManager, LevelUpgrader, LoadSampler, MembershipWorker, Mover, NodeLeaderships,
+    PrincipalSweeper, Rebalancer, ReplicaManager, RestoreFollower, SessionCloser, ShardOpener,
+    TlsEnforcer, UsageRefresher, Watchdog, Widener,
 };
 
 /// Spawns the background workers after the Raft groups have started.
 pub(super) struct Workers<'a> {
     pub(super) parts: &'a GroupParts,
     pub(super) options: &'a NodeOptions,
+    pub(super) is_restart: bool,
     pub(super) log: &'a Log,
     pub(super) members: &'a ClusterPeers,
     pub(super) gateway: &'a Gateway,
@@ -140,6 +141,7 @@ impl Workers<'_> {
             shards: shards.clone(),
             work: self.gateway.groups.work.clone(),
             disks: Arc::clone(&self.gateway.disks),
+            deliveries: Arc::new(Semaphore::new(DELIVERY_BYTES_MAX)),
             traffic: Arc::clone(&self.gateway.activity.traffic),
             on_fatal: Arc::clone(&self.on_fatal),
         };
@@ -149,6 +151,10 @@ impl Workers<'_> {
             membership: self.members.membership.clone(),
         };
         tasks.spawn(opener.run(shutdown.clone()));
+        if self.is_restart {
+            let (meta, shards) = (meta.clone(), shards.clone());
+            tasks.spawn(SessionCloser { meta, shards }.run(shutdown.clone()));
+        }
     }
 
     fn spawn_placement_workers(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {

@@ -222,6 +222,18 @@ impl Cluster {
         running.expect("the node should be running").1.clone()
     }
 
+    /// Shuts a node down gracefully, immediately after `last` has run.
+    pub(crate) fn stop_after(&mut self, index: usize, last: impl FnOnce()) {
+        let (runtime, node) = self.machines[index].running.as_ref().unwrap();
+        self.machines[index].is_killed.store(true, Ordering::SeqCst);
+        runtime.block_on(async {
+            node.transfer_leadership().await;
+            last();
+            node.shutdown().await;
+        });
+        self.kill(index);
+    }
+
     /// Kills a node abruptly. Any state that it had not flushed is lost.
     pub(crate) fn kill(&mut self, index: usize) {
         let (runtime, node) = self.machines[index].running.take().unwrap();

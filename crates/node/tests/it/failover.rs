@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::cluster::{Client, Cluster, NODES, block_on};
+use squorum_types::service::{Authorized, Messages, ReceiveRequest};
+
+use crate::cluster::{Client, Cluster, NODES, block_on, caller};
 
 #[test]
 fn each_node_can_fail_under_load() {
@@ -50,6 +52,31 @@ fn each_node_can_fail_under_load() {
         );
     });
     assert_eq!(cluster.failures(), Vec::<String>::new());
+}
+
+#[test]
+fn a_stopping_node_undoes_the_receives_that_it_has_not_delivered() {
+    let mut cluster = Cluster::start();
+    let (stopping, other) = (Client(cluster.node(0)), Client(cluster.node(1)));
+    let queue = block_on(stopping.create("standard"));
+    block_on(stopping.send(&queue, "", "body")).unwrap();
+    let request = ReceiveRequest {
+        messages_max: 1,
+        visibility_timeout_seconds: Some(3600),
+        wait_time_seconds: Some(20),
+        attempt_id: String::new(),
+        interrupt: squorum_types::Interrupt::default(),
+    };
+    let (caller, authorized) = (caller(), Authorized::new(queue.clone()));
+    let delivery = block_on(stopping.0.gateway().receive(&caller, &authorized, request)).unwrap();
+    assert_eq!(delivery.messages.len(), 1);
+    drop(stopping);
+    cluster.stop_after(0, || drop(delivery));
+    let messages = block_on(other.receive(&queue, 20, "")).unwrap();
+    assert_eq!(
+        Vec::from_iter(messages.iter().map(|it| it.receive_count)),
+        [1]
+    );
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! The in-memory state of a shard.
 
+use std::collections::BTreeMap;
+
 use squorum_proto::queue::{Outcome, ShardRow};
 use squorum_store::{Key, StoreError, Txn, View};
 use squorum_types::{FEATURE_LEVEL, Feature, PartitionId, QueueId, ShardId, Timestamp};
@@ -173,6 +175,12 @@ impl Shard {
         self.outbox.len()
     }
 
+    /// Returns the space in bytes that the published messages in the outbox will take on each of
+    /// their target shards.
+    pub fn pending_copies(&self) -> &BTreeMap<ShardId, u64> {
+        self.outbox.pending_copies()
+    }
+
     /// Returns the first unacknowledged transfer number for each shard that this shard has ever
     /// sent transfers to. All transfers with lower numbers are complete.
     pub fn transfers_settled(&self) -> impl Iterator<Item = (ShardId, u64)> {
@@ -206,6 +214,7 @@ impl Shard {
             settings: queue.settings(),
             dead_letters: queue.dead_letters(),
             limits: &self.limits,
+            sessions: &self.sessions,
             restore: self.row.restore.as_ref(),
             next_delivery_number: &mut self.row.next_delivery_number,
             outbox: &mut self.outbox,
