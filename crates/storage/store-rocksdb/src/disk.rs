@@ -1,16 +1,24 @@
 //! Disk space accounting and reclamation.
 
+use std::io;
 use std::ops::Range;
 use std::path::Path;
 
 use bytes::Bytes;
 use rocksdb::{CompactOptions, DB};
-use squorum_store::{DiskNeeds, StoreError};
+use rustix::fs::{FallocateFlags, fallocate, statvfs};
+use squorum_store::{DiskNeeds, StoreError, WriteBatch, body_owner};
 
 use crate::Options;
 use crate::database::Database;
-use crate::error::store_error;
+use crate::error::{file_error, store_error};
 use crate::reclaim::{Table, choose};
+
+/// The free space that a commit must leave for the log and for the next flush.
+const MARGIN_BYTES: u64 = 16 << 20;
+/// The free space that a commit must leave if its flush is going to free message bodies. Commits
+/// that are smaller than this are attempted regardless of the free space.
+const FLUSH_MARGIN_BYTES: u64 = 1 << 20;
 
 /// Returns the amount of free disk space that a database with these options needs in the worst
 /// case.
@@ -18,6 +26,7 @@ pub(crate) fn max_needs(options: &Options) -> DiskNeeds {
     DiskNeeds {
         flush_bytes: options.memtable_bytes as u64,
         compaction_bytes: options.compaction_bytes(),
+        overflow_bytes: 0,
     }
 }
 
@@ -41,6 +50,40 @@ pub(crate) fn needs(db: &Database, max_needs: DiskNeeds) -> DiskNeeds {
     DiskNeeds {
         flush_bytes: max_needs.flush_bytes.max(memtable_bytes),
         compaction_bytes: rewrite_bytes.saturating_sub(allocated_bytes),
+        overflow_bytes: 0,
+    }
+}
+
+/// Fails if committing `batch` would take the last of the disk's space.
+///
+/// Such a commit could succeed, but then nothing could be freed, because that takes a log entry and
+/// a flush. A commit that fails halfway would also starve the log until its files are removed.
+pub(crate) fn check_space(db: &DB, batch: &WriteBatch) -> Result<(), StoreError> {
+    let (mut bytes, mut added_messages) = (0, 0_i64);
+    for write in batch.writes() {
+        let value = write.change.value();
+        bytes += value.map_or(0, Bytes::len) as u64;
+        if body_owner(&write.key).is_some() {
+            added_messages += if value.is_some() { 1 } else { -1 };
+        }
+    }
+    let margin_bytes = if added_messages < 0 {
+        FLUSH_MARGIN_BYTES
+    } else {
+        MARGIN_BYTES
+    };
+    let needed_bytes = bytes + margin_bytes;
+    let available_bytes = statvfs(db.path()).map(|it| it.f_bavail.saturating_mul(it.f_frsize));
+    if bytes < FLUSH_MARGIN_BYTES || available_bytes.is_ok_and(|it| it >= needed_bytes) {
+        return Ok(());
+    }
+    // Only an allocation shows whether this process may use the blocks that are reserved for root.
+    let probe = tempfile::tempfile_in(db.path());
+    match probe.and_then(|file| Ok(fallocate(file, FallocateFlags::empty(), 0, needed_bytes)?)) {
+        Err(error) if error.kind() == io::ErrorKind::StorageFull => {
+            Err(file_error("find space in", db.path(), &error))
+        }
+        _ => Ok(()),
     }
 }
 

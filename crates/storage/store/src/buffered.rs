@@ -9,8 +9,8 @@
 //!    same instant and commits them as one batch. The base store therefore always contains a prefix
 //!    of the committed batches, with no partial batches.
 //! 2. Spills run one at a time. After a spill fails, no further spills are attempted, because they
-//!    would leave a gap. A spill that fails because the disk is full is retried before the next one
-//!    starts, and new commits accumulate in memory until then.
+//!    would leave a gap. A spill that fails because the disk is full is merged into the next one,
+//!    so rows that have been deleted in the meantime need no space.
 //! 3. Parts are locked in ascending order, and no part is locked while the base store is accessed.
 //!    A slow disk write therefore never blocks readers.
 
@@ -30,7 +30,7 @@ use parking_lot::{Mutex, MutexGuard};
 use self::part::{BufferedCursor, PARTS, Part, cursor, part_of, parts_of};
 pub use self::snapshot::BufferedSnapshot;
 pub use self::spill::SpillOn;
-use self::spill::{Failures, Spills};
+use self::spill::{SpillStatus, Spills};
 use crate::stub::Describe;
 use crate::{
     DiskNeeds, Replacement, Scrubber, Store, StoreError, View, WriteBatch, wait_for_space,
@@ -41,8 +41,9 @@ const ALL_PARTS: RangeInclusive<usize> = 0..=PARTS - 1;
 /// The limit exists because lookups and copies become slower as a part grows.
 const PART_ROWS_MAX: usize = 64 * 1024;
 /// Maximum size of the buffer while the disk is full. Beyond this size, commits block until space
-/// is available.
-const POSTPONED_BYTES_MAX: usize = 1 << 30;
+/// is available, including those that would delete buffered rows. The limit therefore exceeds what
+/// the log of any release can hold for replay.
+const POSTPONED_BYTES_MAX: usize = 3 << 30;
 /// Number of times a reader tries to open a consistent view without taking the spill lock. An
 /// attempt fails if a spill (a write of the buffer to the base store) starts at the same time. If
 /// every attempt fails, the reader takes the lock, which blocks new spills.
@@ -65,7 +66,7 @@ struct Shared<S: Store> {
     /// The state of the current spill. Holding this lock prevents a new spill from starting.
     spills: Mutex<Spills>,
     spills_started: AtomicU64,
-    failures: Arc<Failures>,
+    status: Arc<SpillStatus>,
 }
 
 impl<S: Store> Buffered<S> {
@@ -73,16 +74,16 @@ impl<S: Store> Buffered<S> {
     /// `spill_bytes` bytes. Memory use can be twice that amount, because the rows that were written
     /// last time remain in memory for readers.
     pub fn new(base: S, spill_bytes: usize, spill_on: SpillOn) -> Self {
-        let failures = Arc::<Failures>::default();
+        let status = Arc::<SpillStatus>::default();
         Self(Arc::new(Shared {
             base,
             parts: std::array::from_fn(|_| Mutex::default()),
             active_bytes: AtomicUsize::new(0),
             spill_bytes,
             spill_on,
-            spills: Mutex::new(Spills::new(Arc::clone(&failures))),
+            spills: Mutex::new(Spills::new(Arc::clone(&status))),
             spills_started: AtomicU64::new(0),
-            failures,
+            status,
         }))
     }
 
@@ -119,25 +120,23 @@ impl<S: Store> Shared<S> {
     }
 
     fn spill(&self, spills: &mut Spills, on: SpillOn) -> Result<(), StoreError> {
-        spills.finish(&self.base)?;
-        spills.begin(&self.base, self.take_active(), on)
+        let postponed = spills.finish()?;
+        spills.begin(&self.base, self.take_active(postponed), on)
+    }
+
+    /// Returns the size of the rows that the base store does not have yet.
+    fn unspilled_bytes(&self) -> usize {
+        self.active_bytes.load(Ordering::Relaxed) + self.status.bytes.load(Ordering::Relaxed)
     }
 
     /// Writes the buffer to the base store. If the disk is full, the write is postponed and the
     /// buffer keeps growing.
     fn spill_or_postpone(&self, spills: &mut Spills) -> Result<(), StoreError> {
-        let bytes = self.active_bytes.load(Ordering::Relaxed);
-        if bytes >= POSTPONED_BYTES_MAX {
-            return wait_for_space(|| self.spill(spills, self.spill_on));
-        }
-        if bytes < spills.retry_at_bytes {
-            return Ok(());
+        if self.unspilled_bytes() >= POSTPONED_BYTES_MAX {
+            return wait_for_space(|| self.spill(spills, SpillOn::Caller));
         }
         match self.spill(spills, self.spill_on) {
-            Err(StoreError::NoSpace(_)) => {
-                spills.retry_at_bytes = bytes + self.spill_bytes;
-                Ok(())
-            }
+            Err(StoreError::NoSpace(_)) => Ok(()),
             spilled => spilled,
         }
     }
@@ -152,17 +151,24 @@ impl<S: Store> Shared<S> {
     /// parts as they were before the call.
     ///
     /// Each part starts a new, empty active layer. Its old active layer becomes the spilled layer,
-    /// where readers can still find it.
-    fn take_active(&self) -> Vec<Part> {
+    /// where readers can still find it. If the last spill was `postponed`, the spilled layer has not
+    /// reached the base store, and the two layers are merged.
+    fn take_active(&self, postponed: bool) -> Vec<Part> {
         let mut parts = self.lock(ALL_PARTS);
-        self.active_bytes.store(0, Ordering::Relaxed);
         self.spills_started.fetch_add(1, Ordering::SeqCst);
         let take = |part: &mut MutexGuard<'_, Part>| {
-            let before = mem::take(&mut **part);
+            let mut before = mem::take(&mut **part);
+            if postponed {
+                before.merge_layers();
+            }
             part.spilled = Arc::clone(&before.active);
             before
         };
-        parts.iter_mut().map(take).collect()
+        let taken = Vec::from_iter(parts.iter_mut().map(take));
+        let bytes = taken.iter().map(|part| part.active.bytes()).sum();
+        self.status.bytes.store(bytes, Ordering::Relaxed);
+        self.active_bytes.store(0, Ordering::Relaxed);
+        taken
     }
 
     /// Opens a consistent view of the store. Returns a copy of each of the given buffer parts,
@@ -232,7 +238,7 @@ impl<S: Store> Store for Buffered<S> {
                 self.0.spill_or_postpone(&mut spills)?;
             }
         }
-        self.0.failures.fatal.get().cloned().map_or(Ok(()), Err)
+        self.0.status.fatal.get().cloned().map_or(Ok(()), Err)
     }
 
     fn flush(&self) -> Result<(), StoreError> {
@@ -270,18 +276,25 @@ impl<S: Store> Store for Buffered<S> {
     }
 
     fn failure(&self) -> Option<StoreError> {
-        let failure = self.0.failures.current();
+        let failure = self.0.status.failure();
         failure.or_else(|| self.base().failure())
     }
 
     fn disk_needs(&self) -> DiskNeeds {
         let mut needs = self.base().disk_needs();
         needs.flush_bytes += self.0.spill_bytes as u64;
+        // One spill normally runs while the buffer fills up again.
+        let overflow_bytes = (self.0.unspilled_bytes()).saturating_sub(2 * self.0.spill_bytes);
+        needs.overflow_bytes += overflow_bytes as u64;
         needs
     }
 
+    fn disk_needs_growth_bytes(&self) -> u64 {
+        self.base().disk_needs_growth_bytes()
+    }
+
     fn stored_bytes(&self) -> u64 {
-        self.0.active_bytes.load(Ordering::Relaxed) as u64 + self.base().stored_bytes()
+        self.0.unspilled_bytes() as u64 + self.base().stored_bytes()
     }
 
     fn disk_bytes(&self, ranges: &[Range<Bytes>]) -> Vec<u64> {

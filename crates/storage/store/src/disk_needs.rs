@@ -7,4 +7,7 @@ pub struct DiskNeeds {
     /// Temporary space that a compaction needs before it can delete its input files. Without it,
     /// the space used by deleted rows can never be reclaimed.
     pub compaction_bytes: u64,
+    /// Size of the committed rows that are still in memory, as far as `flush_bytes` does not cover
+    /// them. This is zero unless commits are outpacing the disk or the disk is full.
+    pub overflow_bytes: u64,
 }

@@ -43,6 +43,11 @@ impl<'v, V: View> Overlay<'v, V> {
         self.pending.len()
     }
 
+    /// Returns the approximate memory use of the pending writes in bytes.
+    pub fn bytes(&self) -> usize {
+        self.pending.bytes()
+    }
+
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }

@@ -1,7 +1,7 @@
 //! Applies committed entries on the group's apply thread.
 //!
 //! Invariants:
-//! 1. Each batch of entries is written through one [`Overlay`] and committed atomically, together
+//! 1. Consecutive entries are written through one [`Overlay`] and committed atomically, together
 //!    with the new applied state.
 //! 2. No effect of an entry is visible before that commit. Afterwards, the applier calls
 //!    [`ReplicatedState::committed`], publishes the applied index and responds to the proposers, in
@@ -9,6 +9,7 @@
 //! 3. No entry is applied after a failure. The job returns the error, and openraft stops the group.
 
 use std::sync::Arc;
+use std::vec;
 
 use openraft::EntryPayload;
 use openraft::storage::ApplyResponder;
@@ -17,10 +18,13 @@ use squorum_types::GroupId;
 
 use super::{Committed, Job, PublishedState, ReplicatedState, Worker};
 use crate::codec;
-use crate::codec::AppliedState;
 use crate::raft_types::{Reply, StoredMembership, TypeConfig};
 use crate::rows::applied_key;
 use crate::snapshot::{SnapshotData, SnapshotError, SnapshotStore};
+
+/// Size at which a transaction is committed although its batch has more entries. A small entry can
+/// write a great deal, for example by copying a message to many queues.
+const TRANSACTION_BYTES_MAX: usize = 8 << 20;
 
 pub(crate) struct Applier<R> {
     pub(crate) group: GroupId,
@@ -54,17 +58,27 @@ impl<R: ReplicatedState> Worker for Applier<R> {
 
 impl<R: ReplicatedState> Applier<R> {
     fn apply(&mut self, batch: Vec<Committed>) -> Result<(), StoreError> {
-        let Some((last, _)) = batch.last() else {
-            return Ok(());
-        };
-        let last = last.log_id;
-        let mut applied = AppliedState {
-            log_id: Some(last),
-            ..self.published_state.applied()
-        };
+        let mut entries = batch.into_iter();
+        while entries.len() > 0 {
+            self.apply_transaction(&mut entries)?;
+        }
+        Ok(())
+    }
+
+    /// Applies and commits the first of `entries`, and as many more as fit in one transaction.
+    fn apply_transaction(
+        &mut self,
+        entries: &mut vec::IntoIter<Committed>,
+    ) -> Result<(), StoreError> {
+        let mut applied = self.published_state.applied();
         let mut txn = Overlay::new(&self.store);
-        let mut replies: Vec<(ApplyResponder<TypeConfig>, Reply)> = Vec::with_capacity(batch.len());
-        for (entry, responder) in batch {
+        let mut replies: Vec<(ApplyResponder<TypeConfig>, Reply)> =
+            Vec::with_capacity(entries.len());
+        let mut last_index = 0;
+        while txn.bytes() < TRANSACTION_BYTES_MAX
+            && let Some((entry, responder)) = entries.next()
+        {
+            (applied.log_id, last_index) = (Some(entry.log_id), entry.log_id.index());
             let reply = match entry.payload {
                 EntryPayload::Blank => Reply::none(),
                 EntryPayload::Membership(membership) => {
@@ -89,7 +103,7 @@ impl<R: ReplicatedState> Applier<R> {
         self.state.committing(&txn)?;
         txn.put_bytes(applied_key(self.group), codec::encode_applied(&applied));
         txn.commit()?;
-        self.state.committed(last.index());
+        self.state.committed(last_index);
         self.published_state.publish(applied);
         for (responder, reply) in replies {
             responder.send(reply);

@@ -22,6 +22,7 @@
 //!    submitted. Until then the log's contents are unchanged, so another restart recovers the same
 //!    state.
 
+use std::cmp::Ordering;
 use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -227,8 +228,8 @@ impl Cleanup<'_> {
     fn clear(&mut self, writer: &mut Writer) -> Result<(), IoFailure> {
         if !std::mem::replace(&mut self.is_done, true) {
             remove_leftovers(writer, self.found, self.lost, self.leftovers)?;
-            if self.lost.is_empty() {
-                truncate_last_segment(writer, self.last_segment, self.end_offset)?;
+            if let Some(last) = self.last_segment.filter(|_| self.lost.is_empty()) {
+                truncate_segments(writer, last, self.end_offset)?;
             }
         }
         writer.free_segments()
@@ -338,25 +339,27 @@ fn remove_leftovers(
     writer.directory.sync()
 }
 
-/// Truncates the last recovered segment to release its torn tail and unused preallocated space.
-/// Without this, every restart would waste up to a full segment.
-fn truncate_last_segment(
-    writer: &mut Writer,
-    number: Option<u64>,
-    end: u64,
-) -> Result<(), IoFailure> {
+/// Frees the unused space after the `end` of the last recovered segment, so that repeated restarts
+/// do not fill the disk with almost empty segments. On a full disk, the earlier segments are
+/// truncated too, because the node may have no other space in which to start.
+fn truncate_segments(writer: &mut Writer, last: u64, end: u64) -> Result<(), IoFailure> {
     const BLOCK_BYTES: u64 = 4096;
-    let used = end.next_multiple_of(BLOCK_BYTES);
-    let segment = writer
-        .segments
-        .iter_mut()
-        .find(|segment| Some(segment.number) == number);
-    if let Some(segment) = segment.filter(|segment| segment.file_bytes > used) {
-        let failure = writer
-            .directory
-            .failure("truncate", &segment_name(segment.number));
-        segment.file.set_len(used).map_err(failure)?;
-        segment.file_bytes = used;
+    const FULL_DISK_BYTES: u64 = 16 << 20;
+    let is_full = writer.directory.free_bytes() < FULL_DISK_BYTES;
+    for segment in &mut writer.segments {
+        let end = match segment.number.cmp(&last) {
+            Ordering::Equal => end,
+            Ordering::Less if is_full => segment.synced_bytes,
+            _ => continue,
+        };
+        let used = end.next_multiple_of(BLOCK_BYTES);
+        if segment.file_bytes > used {
+            let failure = writer
+                .directory
+                .failure("truncate", &segment_name(segment.number));
+            segment.file.set_len(used).map_err(failure)?;
+            segment.file_bytes = used;
+        }
     }
     Ok(())
 }

@@ -1,5 +1,6 @@
 //! The buffer is split into one part per Raft group, so that groups do not contend for a lock.
 
+use std::mem;
 use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 
@@ -29,6 +30,15 @@ pub(super) struct Part {
 impl Part {
     pub(super) fn get(&self, key: &[u8]) -> Option<Option<Bytes>> {
         self.active.get(key).or_else(|| self.spilled.get(key))
+    }
+
+    /// Moves the spilled writes back into the active layer, whose own writes take precedence.
+    pub(super) fn merge_layers(&mut self) {
+        let mut merged = Arc::unwrap_or_clone(mem::take(&mut self.spilled));
+        for write in self.active.sorted_writes() {
+            merged.write(write);
+        }
+        self.active = Arc::new(merged);
     }
 }
 

@@ -2,6 +2,7 @@
 //! only one spill runs at a time.
 
 use std::panic;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::thread::{self, JoinHandle};
 
@@ -20,68 +21,62 @@ pub enum SpillOn {
     Caller,
 }
 
-/// Errors that occurred while writing the buffer to the base store.
+/// The state of the latest spill, which can be read without waiting for it.
 #[derive(Debug, Default)]
-pub(super) struct Failures {
+pub(super) struct SpillStatus {
     /// An unrecoverable error. Once it is set, no further spills are attempted.
     pub(super) fatal: OnceLock<StoreError>,
-    /// The error of a spill that failed because the disk was full. It is cleared when the retry
+    /// The error of a spill that failed because the disk was full. It is cleared when a later spill
     /// succeeds.
-    pub(super) no_space: Mutex<Option<StoreError>>,
+    no_space: Mutex<Option<StoreError>>,
+    /// The size of the spill, or zero once it has succeeded.
+    pub(super) bytes: AtomicUsize,
 }
 
-/// Buffered writes that could not be committed to the base store because the disk was full, and
-/// that must be retried.
-type Postponed = Option<Vec<Part>>;
+impl SpillStatus {
+    pub(super) fn failure(&self) -> Option<StoreError> {
+        let fatal = self.fatal.get().cloned();
+        fatal.or_else(|| self.no_space.lock().clone())
+    }
+}
 
 #[derive(Debug)]
 pub(super) struct Spills {
-    pending: Option<JoinHandle<Postponed>>,
-    postponed: Postponed,
-    /// The buffer size at which we next try to write to the base store, after a write has been
-    /// postponed because the disk was full.
-    pub(super) retry_at_bytes: usize,
-    failures: Arc<Failures>,
+    pending: Option<JoinHandle<()>>,
+    status: Arc<SpillStatus>,
 }
 
 impl Spills {
-    pub(super) fn new(failures: Arc<Failures>) -> Spills {
+    pub(super) fn new(status: Arc<SpillStatus>) -> Spills {
         Spills {
             pending: None,
-            postponed: None,
-            retry_at_bytes: 0,
-            failures,
+            status,
         }
     }
 
-    /// Waits for the previous write to the base store to finish. If that write failed because the
-    /// disk was full, it is retried once.
-    pub(super) fn finish<S: Store>(&mut self, base: &S) -> Result<(), StoreError> {
-        match self.pending.take().map(JoinHandle::join) {
-            Some(Ok(postponed)) => self.postponed = postponed,
-            Some(Err(panic)) => {
-                let _ = self.failures.fatal.set(StoreError::Closed);
-                panic::resume_unwind(panic);
-            }
-            None => {}
+    /// Waits for the previous spill to finish. Returns `true` if it was postponed because the disk
+    /// was full, in which case the next spill must include its writes.
+    pub(super) fn finish(&mut self) -> Result<bool, StoreError> {
+        if let Some(Err(panic)) = self.pending.take().map(JoinHandle::join) {
+            let _ = self.status.fatal.set(StoreError::Closed);
+            panic::resume_unwind(panic);
         }
-        if let Some(parts) = self.postponed.take() {
-            self.postponed = commit(base, parts, &self.failures);
+        match self.status.failure() {
+            None => Ok(false),
+            Some(StoreError::NoSpace(_)) => Ok(true),
+            Some(error) => Err(error),
         }
-        self.result()
     }
 
-    /// Starts writing the active layers of `parts` to the base store. The caller must make sure
-    /// that the previous write has succeeded.
+    /// Starts writing the active layers of `parts` to the base store.
     pub(super) fn begin<S: Store>(
         &mut self,
         base: &S,
         parts: Vec<Part>,
         on: SpillOn,
     ) -> Result<(), StoreError> {
-        self.retry_at_bytes = 0;
-        let (base, failures) = (base.clone(), Arc::clone(&self.failures));
-        let spill = move || commit(&base, parts, &failures);
+        let (base, status) = (base.clone(), Arc::clone(&self.status));
+        let spill = move || commit(&base, parts, &status);
         // If a thread cannot be spawned, fall back to spilling on the current thread.
         if on == SpillOn::OwnThread
             && let Ok(thread) = thread::Builder::new()
@@ -91,49 +86,32 @@ impl Spills {
             self.pending = Some(thread);
             return Ok(());
         }
-        self.postponed = spill();
-        self.result()
-    }
-
-    fn result(&self) -> Result<(), StoreError> {
-        self.failures.current().map_or(Ok(()), Err)
+        spill();
+        self.status.failure().map_or(Ok(()), Err)
     }
 }
 
-impl Failures {
-    pub(super) fn current(&self) -> Option<StoreError> {
-        let fatal = self.fatal.get().cloned();
-        fatal.or_else(|| self.no_space.lock().clone())
-    }
-}
-
-/// Commits the active layers of `parts` to `base`. If the disk is full, returns the parts so that
-/// the commit can be retried.
-fn commit<S: Store>(base: &S, parts: Vec<Part>, failures: &Failures) -> Postponed {
+/// Commits the active layers of `parts` to `base`, and records the result in `status`.
+fn commit<S: Store>(base: &S, parts: Vec<Part>, status: &SpillStatus) {
     let rows = parts.iter().map(|part| part.active.len()).sum();
-    if rows == 0 {
-        return None;
-    }
     let mut batch = WriteBatch::with_capacity(rows);
-    for part in &parts {
+    // Consuming the parts frees the layers of the previous spill before the commit starts.
+    for part in parts {
         batch.extend(part.active.sorted_writes());
     }
-    // Drop our references to the layers from the previous spill. We don't need them for this
-    // commit, so their memory can be freed now.
-    let active = parts.into_iter().map(|part| Part {
-        active: part.active,
-        ..Part::default()
-    });
-    let parts = active.collect();
-    match base.commit(batch) {
-        Ok(()) => *failures.no_space.lock() = None,
-        Err(error @ StoreError::NoSpace(_)) => {
-            *failures.no_space.lock() = Some(error);
-            return Some(parts);
+    let committed = if rows == 0 {
+        Ok(())
+    } else {
+        base.commit(batch)
+    };
+    match committed {
+        Ok(()) => {
+            *status.no_space.lock() = None;
+            status.bytes.store(0, Ordering::Relaxed);
         }
+        Err(error @ StoreError::NoSpace(_)) => *status.no_space.lock() = Some(error),
         Err(error) => {
-            let _ = failures.fatal.set(error);
+            let _ = status.fatal.set(error);
         }
     }
-    None
 }

@@ -208,3 +208,44 @@ fn commits_are_buffered_while_the_disk_is_full() {
         assert_eq!(count(store.base()), 10);
     }
 }
+
+/// Spills fail at random, and must neither lose a change nor keep a row that has been deleted.
+#[test]
+fn postponed_spills_are_merged_with_later_commits() {
+    println!("SQUORUM_SEED={}", crate::seed());
+    let mut random = Random::new(crate::seed());
+    let (store, mut model) = (buffered(1_000), BTreeSet::new());
+    for _ in 0..2_000 {
+        if random.below(20) == 0 {
+            store.base().set_full(random.below(2) == 0);
+        }
+        let key = key(random.below(2) as u32, random.below(12) as u32);
+        let change = if model.remove(&key) {
+            (key, Change::Delete)
+        } else {
+            model.insert(key.clone());
+            insert(key)
+        };
+        store.commit(batch([change])).unwrap();
+        assert_eq!(count(&store), model.len());
+        if random.below(10) == 0 && store.flush().is_ok() {
+            assert_eq!(count(store.base()), model.len());
+            assert!(
+                model
+                    .iter()
+                    .all(|key| store.base().get(key).unwrap().is_some())
+            );
+        }
+    }
+}
+
+#[test]
+fn rows_that_are_deleted_while_the_disk_is_full_need_no_space() {
+    let store = buffered(0);
+    store.base().set_full(true);
+    store.commit(batch([insert(key(1, 1))])).unwrap();
+    assert!(store.disk_needs().overflow_bytes > 0);
+    store.commit(batch([(key(1, 1), Change::Delete)])).unwrap();
+    assert_eq!(store.disk_needs().overflow_bytes, 0);
+    assert_eq!(store.flush(), Ok(()));
+}
