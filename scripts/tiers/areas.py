@@ -68,7 +68,7 @@ AREAS = {
         crates=["log", "store", "store-rocksdb", "uncached"],
         tests=[
             *(f"cluster/test_{name}_disks.py" for name in ("damaged", "full", "slow")),
-            "cluster/test_power_cut.py",
+            *(f"cluster/test_{name}.py" for name in ("multiplied_bytes", "power_cut")),
             *(f"faults/test_{name}.py" for name in ("failed_flush", "full_disk", "interrupted")),
             *(f"faults/test_{name}.py" for name in ("log_size", "power_cut")),
         ],

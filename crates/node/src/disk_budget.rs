@@ -80,7 +80,8 @@ impl Budget {
         let log_bytes = (space.total_bytes / 16).clamp(4 * MIB, 64 * MIB);
         let rewrite_bytes_max = space.free_bytes.saturating_sub(needs.flush_bytes);
         let rewrite_bytes = rewrite_bytes_max.saturating_sub(log_bytes);
-        let usable_bytes = rewrite_bytes.saturating_sub(needs.compaction_bytes);
+        let usable_bytes =
+            rewrite_bytes.saturating_sub(needs.compaction_bytes + needs.overflow_bytes);
         let reserve_bytes = needs.flush_bytes + needs.compaction_bytes + log_bytes;
         let level = match usable_bytes {
             0 => SpaceLevel::Full,
@@ -118,6 +119,7 @@ mod tests {
         let needs = DiskNeeds {
             flush_bytes: 8 * MIB,
             compaction_bytes: 40 * MIB,
+            overflow_bytes: 0,
         };
         Budget::new(space, needs)
     }

@@ -1,6 +1,6 @@
-//! Rations sends while disk space is low.
+//! Rations the usable space of one disk.
 //!
-//! Two rules apply:
+//! Three rules apply:
 //!
 //! 1. Between two disk space checks, the gateways together admit only a fraction of the usable
 //!    space on the fullest disk. This leaves enough space for the messages that are still being
@@ -8,9 +8,9 @@
 //! 2. The larger a queue is, the more headroom it requires. Sends to the largest queues are
 //!    therefore rejected first, while a queue without a backlog accepts messages until no usable
 //!    space is left.
+//! 3. The space that is promised to copies of published messages is not available for new ones.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use squorum_log::Space;
@@ -24,10 +24,6 @@ use crate::disk_budget::required_headroom;
 /// in the disk usage. The delay occurs because each message is written twice, first to the log and
 /// later to the state store.
 const CHECKS_UNTIL_VISIBLE: u64 = 4;
-
-/// Sends are not rationed on a disk that has at least this much usable space, unless a queue has
-/// grown so large that it needs more headroom than the disk has.
-pub(super) const RATIONING_THRESHOLD_BYTES: u64 = 4 << 30;
 
 /// The free and usable space on a member's disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,37 +45,58 @@ impl MemberDisk {
     pub(super) fn may_lack_headroom(&self) -> bool {
         self.lacks_headroom_for(self.space.total_bytes.saturating_sub(self.space.free_bytes))
     }
-
-    pub(super) fn is_rationed(&self) -> bool {
-        self.usable_bytes < RATIONING_THRESHOLD_BYTES || self.may_lack_headroom()
-    }
 }
 
+/// The space on one disk that this node may use before the next disk space check.
 #[derive(Debug)]
 pub(crate) struct Allowance {
-    fullest: MemberDisk,
+    /// The disk, whose usable space excludes `promised_bytes`.
+    disk: MemberDisk,
+    /// The space that copies of published messages will take when they arrive.
+    promised_bytes: u64,
     /// The estimated sizes of the largest queues, in bytes.
-    queue_bytes: Arc<BTreeMap<QueueId, u64>>,
-    /// Number of bytes that this gateway may still admit before the next disk space check.
+    queue_bytes: BTreeMap<QueueId, u64>,
+    /// This gateway's share of the usable space.
+    share_bytes: u64,
+    /// The part of the share that this gateway has not admitted yet.
     remaining_bytes: AtomicU64,
-    initial_bytes: u64,
+    /// The usable space including `promised_bytes`, which is what transfers may fill.
+    transfer_bytes_max: u64,
+    /// Number of bytes that this node's outbox relays may still deliver.
+    remaining_transfer_bytes: AtomicU64,
 }
 
 impl Allowance {
     /// Creates this gateway's allowance. The usable space is shared evenly among `gateways`
     /// gateways, because all of them may be accepting messages at the same time.
     pub(crate) fn new(
-        fullest: MemberDisk,
+        disk: MemberDisk,
+        promised_bytes: u64,
         gateways: usize,
-        queue_bytes: Arc<BTreeMap<QueueId, u64>>,
+        queue_bytes: BTreeMap<QueueId, u64>,
     ) -> Allowance {
-        let remaining_bytes = fullest.usable_bytes / CHECKS_UNTIL_VISIBLE / gateways.max(1) as u64;
+        let share_of = |bytes| bytes / CHECKS_UNTIL_VISIBLE / gateways.max(1) as u64;
+        let usable_bytes = disk.usable_bytes.saturating_sub(promised_bytes);
         Allowance {
-            fullest,
+            disk: MemberDisk {
+                usable_bytes,
+                ..disk
+            },
+            promised_bytes,
             queue_bytes,
-            remaining_bytes: AtomicU64::new(remaining_bytes),
-            initial_bytes: remaining_bytes,
+            share_bytes: share_of(usable_bytes),
+            remaining_bytes: AtomicU64::new(share_of(usable_bytes)),
+            transfer_bytes_max: disk.usable_bytes,
+            remaining_transfer_bytes: AtomicU64::new(share_of(disk.usable_bytes)),
         }
+    }
+
+    pub(super) fn node(&self) -> NodeId {
+        self.disk.node
+    }
+
+    pub(super) fn share_bytes(&self) -> u64 {
+        self.share_bytes
     }
 
     fn held_bytes(&self, queue: QueueId) -> u64 {
@@ -88,35 +105,68 @@ impl Allowance {
 
     /// Returns `true` if `queue` has enough headroom and the allowance is not nearly used up.
     pub(super) fn has_space_for(&self, queue: QueueId) -> bool {
-        let wanted_bytes = (self.initial_bytes / 2).clamp(1, MESSAGE_BYTES_MAX as u64);
+        let wanted_bytes = (self.share_bytes / 2).clamp(1, MESSAGE_BYTES_MAX as u64);
         self.remaining_bytes.load(Ordering::Relaxed) >= wanted_bytes
-            && !self.fullest.lacks_headroom_for(self.held_bytes(queue))
+            && !self.disk.lacks_headroom_for(self.held_bytes(queue))
+    }
+
+    pub(super) fn check_headroom(&self, queue: QueueId) -> Result<(), ServiceError> {
+        let held_bytes = self.held_bytes(queue);
+        if self.disk.lacks_headroom_for(held_bytes) {
+            return Err(self.rejection(&format!(", and this queue holds {} MiB", held_bytes >> 20)));
+        }
+        Ok(())
     }
 
     pub(crate) fn admit(&self, queue: QueueId, bytes: u64) -> Result<(), ServiceError> {
-        let held_bytes = self.held_bytes(queue);
-        if self.fullest.lacks_headroom_for(held_bytes) {
-            return Err(self.rejection(Some(held_bytes)));
+        self.check_headroom(queue)?;
+        if !update(&self.remaining_bytes, |left| left.checked_sub(bytes)) {
+            return Err(self.rejection(""));
         }
-        let taken =
-            self.remaining_bytes
-                .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| {
-                    left.checked_sub(bytes)
-                });
-        taken.map(|_| ()).map_err(|_| self.rejection(None))
+        Ok(())
     }
 
-    fn rejection(&self, held_bytes: Option<u64>) -> ServiceError {
-        let MemberDisk { node, space, .. } = self.fullest;
+    /// Admits all copies of a publish at once. They cannot be divided, so they may take up to two
+    /// shares as long as half of the share is left.
+    pub(super) fn admit_copies(&self, bytes: u64) -> Result<(), ServiceError> {
+        let take = |left: u64| {
+            let may_overdraw = left >= self.share_bytes / 2 && bytes <= 2 * self.share_bytes;
+            (bytes <= left || may_overdraw).then(|| left.saturating_sub(bytes))
+        };
+        if !update(&self.remaining_bytes, take) {
+            let mib = bytes.div_ceil(1 << 20);
+            return Err(self.rejection(&format!(", and the copies of this request need {mib} MiB")));
+        }
+        Ok(())
+    }
+
+    /// Returns `true` if an outbox relay may deliver `bytes` to this disk now.
+    pub(super) fn admit_transfer(&self, bytes: u64) -> bool {
+        let take = |left: u64| (left > 0).then(|| left.saturating_sub(bytes));
+        bytes <= self.transfer_bytes_max && update(&self.remaining_transfer_bytes, take)
+    }
+
+    fn rejection(&self, detail: &str) -> ServiceError {
+        let MemberDisk { node, space, .. } = self.disk;
         let (free, total) = (space.free_bytes >> 20, space.total_bytes >> 20);
-        let queue = held_bytes.map(|bytes| format!(", and this queue holds {} MiB", bytes >> 20));
+        let promised = match self.promised_bytes >> 20 {
+            0 => String::new(),
+            mib => format!(", {mib} MiB of published messages are yet to be stored"),
+        };
         ServiceError::DiskFull {
             reason: format!(
-                "the disk of node {node} is nearly full: {free} MiB of {total} MiB are free{}",
-                queue.unwrap_or_default()
+                "the disk of node {node} is nearly full: {free} MiB of {total} MiB are free\
+                 {promised}{detail}"
             ),
         }
     }
+}
+
+/// Replaces the value of `bytes` with the result of `take`. Returns `false` if there is no result.
+fn update(bytes: &AtomicU64, take: impl FnMut(u64) -> Option<u64>) -> bool {
+    bytes
+        .fetch_update(Ordering::Relaxed, Ordering::Relaxed, take)
+        .is_ok()
 }
 
 #[cfg(test)]
@@ -126,6 +176,10 @@ mod tests {
     const MIB: u64 = 1 << 20;
 
     fn allowance(usable_bytes: u64) -> Allowance {
+        with_promises(usable_bytes, 0)
+    }
+
+    fn with_promises(usable_bytes: u64, promised_bytes: u64) -> Allowance {
         let fullest = MemberDisk {
             node: NodeId(7),
             usable_bytes,
@@ -139,7 +193,7 @@ mod tests {
             (QueueId(2), 32 * MIB),
             (QueueId(3), MIB),
         ];
-        Allowance::new(fullest, 3, Arc::new(queues.into()))
+        Allowance::new(fullest, promised_bytes, 3, queues.into())
     }
 
     #[test]
@@ -177,6 +231,24 @@ mod tests {
         assert_eq!(allowance.admit(QueueId(4), MIB), Ok(()));
         assert!(!allowance.has_space_for(QueueId(4)));
         assert!(allowance.admit(QueueId(4), 1).is_err());
+    }
+
+    #[test]
+    fn one_publish_may_take_two_shares() {
+        let allowance = allowance(12 * MIB);
+        assert!(allowance.admit_copies(2 * MIB + 1).is_err());
+        assert_eq!(allowance.admit(QueueId(4), 1_000), Ok(()));
+        assert_eq!(allowance.admit_copies(2 * MIB), Ok(()));
+        assert!(allowance.admit_copies(1).is_err());
+    }
+
+    #[test]
+    fn promised_space_is_only_for_transfers() {
+        let allowance = with_promises(12 * MIB, 12 * MIB);
+        assert!(allowance.admit(QueueId(4), 1).is_err() && allowance.admit_copies(1).is_err());
+        assert!(!allowance.admit_transfer(12 * MIB + 1));
+        assert!(allowance.admit_transfer(4 * MIB));
+        assert!(!allowance.admit_transfer(1));
     }
 
     #[test]

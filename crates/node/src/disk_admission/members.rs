@@ -1,8 +1,11 @@
 //! Collects the state of the members' disks.
 
+use std::collections::BTreeMap;
+
 use squorum_log::Space;
+use squorum_proto::cluster::{PendingCopies, SpaceReport};
 use squorum_store::Store;
-use squorum_types::NodeId;
+use squorum_types::{NodeId, ShardId};
 
 use super::allowance::MemberDisk;
 use super::placed::{PlacedDisks, ReportedDisk};
@@ -27,7 +30,7 @@ impl DiskAdmission {
         let (placement, disks) = (&self.membership.get().placement, &self.members());
         let placed = PlacedDisks { placement, disks };
         placed.standby_peers(self.view.node()).any(|member| {
-            let state_bytes_max = member.space.map_or(0, |it| it.state_bytes_max);
+            let state_bytes_max = member.space.as_ref().map_or(0, |it| it.state_bytes_max);
             placed.future_disk(member).usable_bytes < state_bytes_max / 2
         })
     }
@@ -58,6 +61,24 @@ impl DiskAdmission {
         self.last.lock().shard_sizes = sizes;
     }
 
+    /// Returns what this node tells the other members about its disk and its outboxes.
+    pub(crate) fn space_report(&self) -> Option<SpaceReport> {
+        let mut by_target = BTreeMap::<ShardId, u64>::new();
+        for replica in self.shards.replicas().iter().filter(|it| it.is_leader()) {
+            for (target, bytes) in replica.pending_copies.borrow().iter() {
+                *by_target.entry(*target).or_default() += bytes;
+            }
+        }
+        let pending_copies = by_target.into_iter().map(|(target, bytes)| PendingCopies {
+            shard: target.0.into(),
+            bytes,
+        });
+        Some(SpaceReport {
+            pending_copies: pending_copies.collect(),
+            ..self.standby.report()?
+        })
+    }
+
     /// Returns the disks of this node and of the live members, omitting any disk whose size is
     /// unknown.
     ///
@@ -69,7 +90,7 @@ impl DiskAdmission {
                 usable_bytes: Budget::new(space, self.store.disk_needs()).usable_bytes,
                 space,
             },
-            space: self.standby.report(),
+            space: self.space_report(),
             shard_sizes: self.shard_sizes(),
         });
         let alive = self.view.watch_alive().borrow().clone();
@@ -91,7 +112,7 @@ impl DiskAdmission {
                         total_bytes: disk.total_bytes,
                     },
                 },
-                space: report.space,
+                space: report.space.clone(),
                 shard_sizes: report.shard_sizes.clone(),
             })
         });

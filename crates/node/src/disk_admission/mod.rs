@@ -4,6 +4,7 @@
 //! limits only the shards that it stores.
 
 mod allowance;
+mod copies;
 mod members;
 mod placed;
 mod queue_sizes;
@@ -23,6 +24,8 @@ use squorum_types::{QueueId, ShardId};
 use tokio::time::Instant;
 
 use self::allowance::Allowance;
+pub(crate) use self::copies::DiskReservation;
+use self::copies::Unreported;
 use self::placed::PlacedDisks;
 use self::queue_sizes::shard_sizes;
 use self::standby::Standby;
@@ -45,6 +48,7 @@ pub struct DiskAdmission {
     view: ClusterView,
     membership: MembershipWatch,
     pub standby: Standby,
+    unreported: Unreported,
     // This lock is only held briefly, and never during I/O.
     last: Mutex<LastCheck>,
 }
@@ -62,15 +66,14 @@ struct LastCheck {
     estimated_at: Option<Instant>,
     /// The sizes of the local replicas, which stand in for those that a member does not report.
     estimated_sizes: Arc<[ShardSize]>,
-    /// The current restrictions on sends, or `None` if there is enough space to admit all of them.
-    restrictions: Option<Arc<Restrictions>>,
+    allowances: Arc<Allowances>,
 }
 
-/// The allowances of each shard's rationed disks.
-#[derive(Debug)]
-struct Restrictions(BTreeMap<ShardId, Vec<Arc<Allowance>>>);
+/// The allowances of each shard's disks.
+#[derive(Debug, Default)]
+struct Allowances(BTreeMap<ShardId, Vec<Arc<Allowance>>>);
 
-impl Restrictions {
+impl Allowances {
     fn of(&self, shard: ShardId) -> &[Arc<Allowance>] {
         self.0.get(&shard).map_or(&[], Vec::as_slice)
     }
@@ -99,6 +102,7 @@ impl DiskAdmission {
             view,
             membership,
             standby: Standby::default(),
+            unreported: Unreported::default(),
             last: Mutex::default(),
         }
     }
@@ -106,10 +110,16 @@ impl DiskAdmission {
     /// Admits `bytes` of new messages for the partitions of `queue` in `shard`, or returns
     /// [`ServiceError::DiskFull`].
     pub fn admit(&self, shard: ShardId, queue: QueueId, bytes: u64) -> Result<(), ServiceError> {
-        self.restrictions().map_or(Ok(()), |restrictions| {
-            let mut disks = restrictions.of(shard).iter();
-            disks.try_for_each(|disk| disk.admit(queue, bytes))
-        })
+        let allowances = self.allowances();
+        let mut disks = allowances.of(shard).iter();
+        disks.try_for_each(|disk| disk.admit(queue, bytes))
+    }
+
+    /// Returns `true` if `bytes` of messages from an outbox may be delivered to `shard` now.
+    pub(crate) fn admit_transfer(&self, shard: ShardId, bytes: u64) -> bool {
+        let allowances = self.allowances();
+        let mut disks = allowances.of(shard).iter();
+        disks.all(|disk| disk.admit_transfer(bytes))
     }
 
     /// Returns `true` if the shard's disks have space for more messages in a queue without a backlog.
@@ -119,8 +129,9 @@ impl DiskAdmission {
 
     /// Returns `true` if the shard's disks have space for more messages in `queue`.
     pub(crate) fn has_space_for(&self, shard: ShardId, queue: QueueId) -> bool {
-        let restrictions = self.restrictions();
-        restrictions.is_none_or(|it| it.of(shard).iter().all(|disk| disk.has_space_for(queue)))
+        let allowances = self.allowances();
+        let mut disks = allowances.of(shard).iter();
+        disks.all(|disk| disk.has_space_for(queue))
     }
 
     /// Returns the shards whose disks are so full that even an empty queue cannot accept a message,
@@ -158,21 +169,22 @@ impl DiskAdmission {
         level > Some(SpaceLevel::Plenty)
     }
 
-    fn restrictions(&self) -> Option<Arc<Restrictions>> {
+    fn allowances(&self) -> Arc<Allowances> {
         // Only the first caller after the interval expires checks the disks. Concurrent callers use
         // the previous result.
         let mut last = self.last.lock();
         if !is_due(&mut last.checked_at, CHECK_INTERVAL) {
-            return last.restrictions.clone();
+            return Arc::clone(&last.allowances);
         }
         drop(last);
         let (disks, gateways) = (&self.members(), self.view.watch_alive().borrow().len());
         let placement = &self.membership.get().placement;
         let placed = PlacedDisks { placement, disks };
-        let allowances = placed.allowances(gateways, || self.estimated_sizes());
-        let restrictions = (!allowances.is_empty()).then(|| Arc::new(Restrictions(allowances)));
-        self.last.lock().restrictions.clone_from(&restrictions);
-        restrictions
+        let unreported = self.unreported.lock().clone();
+        let allowances = placed.allowances(gateways, unreported, || self.estimated_sizes());
+        let allowances = Arc::new(Allowances(allowances));
+        self.last.lock().allowances = Arc::clone(&allowances);
+        allowances
     }
 
     fn estimated_sizes(&self) -> Arc<[ShardSize]> {

@@ -18,8 +18,8 @@ pub(super) struct ReportedDisk {
 }
 
 impl ReportedDisk {
-    fn standby_report(&self) -> Option<SpaceReport> {
-        self.space.filter(|space| space.is_standby)
+    fn standby_report(&self) -> Option<&SpaceReport> {
+        self.space.as_ref().filter(|space| space.is_standby)
     }
 
     fn size_of(&self, shard: ShardId) -> Option<&ShardSize> {
@@ -68,7 +68,9 @@ impl PlacedDisks<'_> {
                     false => !it.holders.contains(&peer.disk.node),
                 })
         });
-        let replicating = twins.filter_map(|it| it.space).filter(|it| !it.is_standby);
+        let replicating = twins
+            .filter_map(|it| it.space.as_ref())
+            .filter(|it| !it.is_standby);
         replicating.map(|it| it.state_bytes).max().or_else(|| {
             let report = member.standby_report()?;
             let sizes = self.sizes(member).into_iter().map(|size| size.bytes);
@@ -100,21 +102,29 @@ impl PlacedDisks<'_> {
         }
     }
 
-    /// Returns the allowances of each shard's rationed disks, fullest first. All shards on a disk
-    /// draw from the same allowance.
+    /// Returns the allowances of each shard's disks, fullest first. All shards on a disk draw from
+    /// the same allowance.
     ///
-    /// `local_sizes` measures this node's replicas. It is called only for a disk on which a queue
-    /// could be too large, and whose member reports no sizes.
+    /// `unreported` has the size of the copies that this gateway has admitted for each shard, and
+    /// that may not be in any member's report yet. `local_sizes` measures this node's replicas. It
+    /// is called only for a disk on which a queue could be too large, and whose member reports no
+    /// sizes.
     pub(super) fn allowances(
         &self,
         gateways: usize,
+        unreported: BTreeMap<ShardId, u64>,
         local_sizes: impl Fn() -> Arc<[ShardSize]>,
     ) -> BTreeMap<ShardId, Vec<Arc<Allowance>>> {
-        let disks = self.disks.iter().map(|it| (self.future_disk(it), it));
-        let mut rationed = Vec::from_iter(disks.filter(|(disk, _)| disk.is_rationed()));
-        rationed.sort_by_key(|(disk, _)| disk.usable_bytes);
+        let mut promised = unreported;
+        let reports = self.disks.iter().filter_map(|member| member.space.as_ref());
+        for copies in reports.flat_map(|report| &report.pending_copies) {
+            let bytes = promised.entry(ShardId(copies.shard as u16)).or_default();
+            *bytes = bytes.saturating_add(copies.bytes);
+        }
+        let mut disks = Vec::from_iter(self.disks.iter().map(|it| (self.future_disk(it), it)));
+        disks.sort_by_key(|(disk, _)| disk.usable_bytes);
         let mut allowances = BTreeMap::<_, Vec<_>>::new();
-        for (disk, member) in rationed {
+        for (disk, member) in disks {
             let mut sizes = self.sizes(member);
             let estimates = (sizes.is_empty() && disk.may_lack_headroom()).then(&local_sizes);
             sizes.extend(
@@ -132,7 +142,11 @@ impl PlacedDisks<'_> {
                 let sum: &mut u64 = queue_bytes.entry(QueueId(size.queue)).or_default();
                 *sum = sum.saturating_add(size.bytes);
             }
-            let allowance = Arc::new(Allowance::new(disk, gateways, Arc::new(queue_bytes)));
+            let promised = self
+                .shards_of(disk.node)
+                .filter_map(|(shard, _)| promised.get(&shard));
+            let promised_bytes = promised.copied().fold(0, u64::saturating_add);
+            let allowance = Arc::new(Allowance::new(disk, promised_bytes, gateways, queue_bytes));
             for (shard, _) in self.shards_of(disk.node) {
                 allowances
                     .entry(shard)
@@ -148,7 +162,7 @@ impl PlacedDisks<'_> {
 mod tests {
     use squorum_log::Space;
     use squorum_meta::ReplicationFactor;
-    use squorum_proto::cluster::QueueSize;
+    use squorum_proto::cluster::{PendingCopies, QueueSize};
 
     use super::*;
 
@@ -190,7 +204,8 @@ mod tests {
                 .map(|it| GroupPlacement::on(it.map(NodeId).into()))
                 .into(),
         };
-        let allowances = PlacedDisks { placement, disks }.allowances(1, Arc::default);
+        let allowances =
+            PlacedDisks { placement, disks }.allowances(1, BTreeMap::new(), Arc::default);
         move |shard, queue, bytes| {
             let mut disks = allowances.get(&ShardId(shard)).into_iter().flatten();
             disks.all(|disk| disk.admit(queue, bytes).is_ok())
@@ -214,6 +229,22 @@ mod tests {
     }
 
     #[test]
+    fn pending_copies_take_the_space_of_their_target_shards_disks() {
+        let admits_with_copies_for = |shard| {
+            let mut source = disk(4, 9_000, &[]);
+            source.space = Some(SpaceReport {
+                pending_copies: vec![PendingCopies {
+                    shard,
+                    bytes: 100 * MIB,
+                }],
+                ..SpaceReport::default()
+            });
+            admitter(&[disk(1, 100, &[]), source])(0, SMALL, 1)
+        };
+        assert_eq!([0, 1, 2].map(admits_with_copies_for), [false, false, true]);
+    }
+
+    #[test]
     fn a_queue_is_as_large_as_its_partitions_on_the_disk_together() {
         assert!(admitter(&[disk(1, 40, &[(0, 25)])])(0, LARGE, 1));
         let admits = admitter(&[disk(1, 40, &[(0, 25), (1, 25)])]);
@@ -226,7 +257,7 @@ mod tests {
         let placement = &Placement::everywhere(None, &[1, 2].map(NodeId).into(), 2);
         let admits = |disks: &[ReportedDisk], queue| {
             let local = || disk(2, 0, &[(0, 25), (1, 25)]).shard_sizes.into();
-            let allowances = PlacedDisks { placement, disks }.allowances(1, local);
+            let allowances = PlacedDisks { placement, disks }.allowances(1, BTreeMap::new(), local);
             let mut disks = allowances[&ShardId(0)].iter();
             disks.all(|disk| disk.admit(queue, 1).is_ok())
         };

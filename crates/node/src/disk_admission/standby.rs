@@ -24,7 +24,7 @@ impl Standby {
     }
 
     pub(crate) fn report(&self) -> Option<SpaceReport> {
-        *self.report.lock()
+        self.report.lock().clone()
     }
 
     pub(crate) fn set(&self, report: SpaceReport) {

@@ -19,13 +19,14 @@ use squorum_types::{Caller, Feature, Partition, QueueArn, ShardId, tenant_of};
 use tokio::time::timeout;
 
 use super::send::reported_id;
+use crate::disk_admission::DiskReservation;
 use crate::encryption::{MessageKey, encode_cause};
 use crate::error::unavailable;
 use crate::operations::Gateway;
 use crate::quotas::Reservation;
 use crate::requests::{RequestOptions, unexpected};
 use crate::routing;
-use crate::shards::Sharing;
+use crate::shards::{Replica, Sharing};
 
 /// Maximum time that a publish waits for the message to reach the subscribed queues. This is long
 /// enough to cover a leader election. If the wait times out, the message is still delivered later.
@@ -53,6 +54,7 @@ impl Gateway {
         let command = self
             .publish_command(publish, topic_shard, &mut admitted)
             .await?;
+        let _disks = self.admit_copies(&command, topic_shard)?;
         let bytes = command.encoded_len();
         let terms = RequestOptions {
             admission: Some(self.admit_to_memory(caller, command.publications.len(), bytes)?),
@@ -72,8 +74,8 @@ impl Gateway {
         if !self.disks.standby.is_on() && !published.transfers.is_empty() {
             match topic_shard.current_replica() {
                 Some(replica) => {
-                    let arrived = replica.arrivals.wait_for(&published.transfers);
-                    let _ = timeout(self.time_limits().scale(ARRIVAL_TIMEOUT), arrived).await;
+                    self.await_copies(&replica, published.transfers, admitted)
+                        .await
                 }
                 None => self.await_transfers(topic_shard).await,
             }
@@ -88,6 +90,37 @@ impl Gateway {
         sent.collect()
     }
 
+    /// Waits briefly for the copies of a publish to arrive. Their storage quota stays reserved until
+    /// they do, because a copy is not counted anywhere else before that.
+    async fn await_copies(
+        &self,
+        replica: &Replica,
+        transfers: Vec<proto::TransferReference>,
+        admitted: Admitted,
+    ) {
+        let arrivals = replica.arrivals.clone();
+        let arrived = timeout(
+            self.time_limits().scale(ARRIVAL_TIMEOUT),
+            arrivals.wait_for(&transfers),
+        );
+        if arrived.await.is_err() && !admitted.is_empty() {
+            replica.spawn(async move {
+                arrivals.wait_for(&transfers).await;
+                drop(admitted);
+            });
+        }
+    }
+
+    /// Checks that the disks can store all copies of a command for `topic_shard`.
+    pub(super) fn admit_copies(
+        &self,
+        command: &proto::Publish,
+        topic_shard: ShardId,
+    ) -> Result<DiskReservation, ServiceError> {
+        let admitted = self.disks.admit_copies(command, topic_shard);
+        admitted.inspect_err(|_| self.activity.metrics.sends_rejected_by_disk.increment())
+    }
+
     /// Builds the command that delivers the copies of published messages from `topic_shard`.
     pub(super) async fn publish_command(
         &self,
@@ -99,7 +132,10 @@ impl Gateway {
             .cluster_keys
             .deduplication_key(publish.deduplication_key)?;
         let stored = |hash| routing::stored_digest(key.as_deref(), publish.topic_id, hash);
-        let mut command = proto::Publish::default();
+        let mut command = proto::Publish {
+            is_replaceable: publish.is_from_cluster(),
+            ..proto::Publish::default()
+        };
         for publication in &publish.publications {
             let hash = publication.deduplication_hash;
             command.publications.push(proto::Publication {
@@ -132,7 +168,7 @@ impl Gateway {
             }
             let partition =
                 self.partition_for_copy(queue, publication.id, group_id, topic_shard)?;
-            self.admit_copy(queue, partition, bytes, topic_shard, admitted)
+            self.prepare_copy(queue, partition, bytes, topic_shard, admitted)
                 .await?;
             let key = self.encryptor.message_key(&recipient.queue).await?;
             let recipient = self.address_copy(publication, recipient, partition, key.as_deref())?;
@@ -175,8 +211,9 @@ impl Gateway {
         }
     }
 
-    /// Checks that a partition can store a copy of `bytes` that comes from `topic_shard`.
-    pub(super) async fn admit_copy(
+    /// Reserves the storage quota for a copy of `bytes` that comes from `topic_shard`, and makes sure
+    /// that an earlier purge cannot remove it.
+    pub(super) async fn prepare_copy(
         &self,
         queue: &QueueInfo,
         partition: Partition,
@@ -185,7 +222,6 @@ impl Gateway {
         admitted: &mut Admitted,
     ) -> Result<(), ServiceError> {
         self.reserve_space(queue, bytes, admitted).await?;
-        self.admit_to_disks(partition.shard, queue.id, bytes)?;
         if partition.shard == topic_shard {
             self.groups.work.purge_first(queue.id, topic_shard).await?;
         }

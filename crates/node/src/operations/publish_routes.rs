@@ -13,8 +13,8 @@ impl Gateway {
     /// Returns the shard to which the publish command is proposed.
     ///
     /// A FIFO topic always uses the same shard, which stores its deduplication state. A standard
-    /// topic has no state, so it uses the available shard that hosts the most partitions of its
-    /// subscribed queues.
+    /// topic has no state, so of the available shards that have disk space, it uses the one that
+    /// hosts the most partitions of its subscribed queues.
     pub(super) fn topic_shard(&self, publish: &Publish) -> ShardId {
         let (publications, count) = (&publish.publications, self.cluster.shard_count);
         if publications
@@ -32,7 +32,7 @@ impl Gateway {
             }
         }
         let (available, turn) = (
-            |it: &ShardId| self.is_shard_available(*it),
+            |it: &ShardId| self.is_shard_available(*it) && self.disks.has_space(*it),
             publications.first().map_or(0, |it| turn_of(it.id)),
         );
         let most = recipients
@@ -50,7 +50,12 @@ impl Gateway {
             true => best.get(turn % best.len().max(1)),
             false => best.last(),
         };
-        let any = || (0..count).rev().map(ShardId).find(available);
+        let any = || {
+            (0..count)
+                .rev()
+                .map(ShardId)
+                .find(|it| self.is_shard_available(*it))
+        };
         chosen.copied().or_else(any).unwrap_or(ShardId(0))
     }
 

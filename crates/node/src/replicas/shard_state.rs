@@ -1,5 +1,6 @@
 //! Connects the shard state machine to the consensus layer.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -42,6 +43,7 @@ pub(crate) struct ShardState {
     meter: Option<Meter>,
     /// Number of messages in the outbox.
     transfers: watch::Sender<u64>,
+    pending_copies: watch::Sender<BTreeMap<ShardId, u64>>,
     arrivals: Arrivals,
     incidents: Incidents,
     load: LoadMeter,
@@ -72,6 +74,7 @@ impl ShardState {
         let meter = stored_bytes.map(|it| Meter::start(it, store, id));
         Ok(ShardState {
             transfers: watch::Sender::new(shard.pending_transfers()),
+            pending_copies: watch::Sender::new(shard.pending_copies().clone()),
             arrivals: Arrivals::default(),
             incidents: Incidents::default(),
             load: LoadMeter::default(),
@@ -93,6 +96,10 @@ impl ShardState {
 
     pub(crate) fn watch_transfers(&self) -> watch::Receiver<u64> {
         self.transfers.subscribe()
+    }
+
+    pub(crate) fn watch_pending_copies(&self) -> watch::Receiver<BTreeMap<ShardId, u64>> {
+        self.pending_copies.subscribe()
     }
 
     pub(crate) fn incidents(&self) -> Incidents {
@@ -124,6 +131,9 @@ impl ShardState {
         let (waiting, level) = (self.shard.pending_transfers(), self.shard.feature_level());
         self.transfers
             .send_if_modified(|known| std::mem::replace(known, waiting) != waiting);
+        if *self.pending_copies.borrow() != *self.shard.pending_copies() {
+            (self.pending_copies).send_replace(self.shard.pending_copies().clone());
+        }
         for (target, below) in self.shard.transfers_settled() {
             self.arrivals.record(target, below);
         }

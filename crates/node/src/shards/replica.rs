@@ -1,5 +1,6 @@
 //! A replica of a shard that is running on this node.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use squorum_cluster::{LogClock, stopped};
@@ -26,6 +27,8 @@ pub struct Replica {
     pub(crate) digests: Digests,
     /// Number of messages in the outbox that are waiting for transfer to other shards.
     pub transfers: watch::Receiver<u64>,
+    /// The space that the published messages in the outbox will take on each target shard.
+    pub(crate) pending_copies: watch::Receiver<BTreeMap<ShardId, u64>>,
     pub(crate) arrivals: Arrivals,
     pub(crate) incidents: Incidents,
     pub(crate) load: LoadMeter,
@@ -55,6 +58,7 @@ impl Replica {
             log_clock.clone(),
         )?;
         let (transfers, feature_level) = (state.watch_transfers(), state.watch_feature_level());
+        let pending_copies = state.watch_pending_copies();
         let (arrivals, incidents, load) = (state.arrivals(), state.incidents(), state.load());
         let group = parts
             .start_group(GroupId::for_shard(shard.id), state)
@@ -75,6 +79,7 @@ impl Replica {
             log_clock,
             digests,
             transfers,
+            pending_copies,
             arrivals,
             incidents,
             load,

@@ -8,7 +8,7 @@ use squorum_cluster::stopped;
 use squorum_consensus::InitializeError;
 use squorum_meta::{ClusterMembership, GroupPlacement};
 use squorum_types::{GroupId, NodeId, ShardId, Timestamp};
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 
 use super::OutboxRelay;
 use super::credit_courier::CreditCourier;
@@ -32,6 +32,8 @@ pub(crate) struct ReplicaManager {
     pub(crate) shards: Shards,
     pub(crate) work: WorkDriver,
     pub(crate) disks: Arc<DiskAdmission>,
+    /// The limit that the outbox relays of all replicas share.
+    pub(crate) deliveries: Arc<Semaphore>,
     pub(crate) traffic: Arc<Traffic>,
     pub(crate) on_fatal: Arc<dyn Fn(String) + Send + Sync>,
 }
@@ -247,6 +249,7 @@ impl ReplicaManager {
             meta: self.meta.clone(),
             work: self.work.clone(),
             disks: Arc::clone(&self.disks),
+            deliveries: Arc::clone(&self.deliveries),
             traffic: Arc::clone(&self.traffic),
             gateway: self.gateway.clone(),
         };

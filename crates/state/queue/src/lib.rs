@@ -70,7 +70,7 @@ pub use inspect::{UnfinishedMessage, inspect};
 pub use keys::{messages_range, shard_range};
 pub use limits::{Limits, RESPONSE_BYTES, SELECTED_MESSAGES_MAX};
 pub use names::{list_names, read_name, read_named_message};
-pub use outbox::{outbox_key, read_outbox, read_outbox_targets, targets_of};
+pub use outbox::{copy_bytes, outbox_key, read_outbox, read_outbox_targets, targets_of};
 pub use partition::{
     CreditNotice, PartitionStatus, read_credit_notices, read_status, read_statuses,
     read_wall_clock_statuses,

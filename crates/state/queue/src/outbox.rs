@@ -29,6 +29,9 @@ use crate::step::EntryTime;
 /// this factor.
 const COPY_FACTOR: usize = 16;
 
+/// Approximate size of the key, the header and the index rows that accompany a stored copy.
+const COPY_OVERHEAD_BYTES: usize = 192;
+
 const EMPTY_HEAD: OutboxHeadRow = OutboxHeadRow {
     first_number: 1,
     next_number: 1,
@@ -44,14 +47,27 @@ pub(crate) struct Outbox {
     heads: BTreeMap<ShardId, OutboxHeadRow>,
     /// The target shards whose entries in `heads` have changed and still need to be saved.
     moved: BTreeSet<ShardId>,
+    /// The space that the copies of the pending fan-out batches will take on each target shard.
+    /// This is derived from the rows, and never affects the outcome of a command.
+    pending_copies: BTreeMap<ShardId, u64>,
 }
 
 impl Outbox {
     pub(crate) fn open<V: View>(view: &V, shard: ShardKeys) -> Result<Outbox, StoreError> {
+        let heads = read_heads(view, shard)?;
+        let mut pending_copies = BTreeMap::new();
+        for (target, head) in heads.iter().filter(|(_, head)| head.fan_out_batches > 0) {
+            // An unreadable row must not keep the shard from starting. The relay reports it.
+            let rows = (head.first_number..head.next_number).filter_map(|number| {
+                let key = shard.outbox(*target, number - head.key_offset);
+                rows::get::<OutboxRow, _>(view, &key).ok().flatten()
+            });
+            pending_copies.insert(*target, rows.map(|row| copies_bytes(&row)).sum());
+        }
         Ok(Outbox {
-            shard,
-            heads: read_heads(view, shard)?,
-            moved: BTreeSet::new(),
+            heads,
+            pending_copies,
+            ..Outbox::empty(shard)
         })
     }
 
@@ -60,6 +76,7 @@ impl Outbox {
             shard,
             heads: BTreeMap::new(),
             moved: BTreeSet::new(),
+            pending_copies: BTreeMap::new(),
         }
     }
 
@@ -88,6 +105,10 @@ impl Outbox {
             .map_or(0, |head| head.fan_out_batches)
     }
 
+    pub(crate) fn pending_copies(&self) -> &BTreeMap<ShardId, u64> {
+        &self.pending_copies
+    }
+
     /// Returns the first unacknowledged transfer number for each target shard.
     pub(crate) fn first_numbers(&self) -> impl Iterator<Item = (ShardId, u64)> {
         self.heads
@@ -107,6 +128,7 @@ impl Outbox {
             fan_out_batch: Some(fan_out_batch),
             ..OutboxRow::default()
         };
+        *self.pending_copies.entry(shard).or_default() += copies_bytes(&row);
         let (number, key) = self.take_number(shard, &row);
         rows::insert(txn, key, &row);
         number
@@ -146,6 +168,11 @@ impl Outbox {
             taken.push((number, row));
         }
         head.first_number += taken.len() as u64;
+        if head.fan_out_batches == 0 {
+            self.pending_copies.remove(&shard);
+        } else if let Some(bytes) = self.pending_copies.get_mut(&shard) {
+            *bytes = bytes.saturating_sub(taken.iter().map(|(_, row)| copies_bytes(row)).sum());
+        }
         self.moved.insert(shard);
         Ok(taken)
     }
@@ -186,6 +213,16 @@ impl Outbox {
             }
         }
     }
+}
+
+/// Returns the approximate space that one recipient's copy of a fan-out batch takes.
+pub fn copy_bytes(batch: &FanOutBatch) -> u64 {
+    (batch.envelope.len() + COPY_OVERHEAD_BYTES) as u64
+}
+
+fn copies_bytes(row: &OutboxRow) -> u64 {
+    let batch = row.fan_out_batch.as_ref();
+    batch.map_or(0, |batch| copy_bytes(batch) * batch.recipients.len() as u64)
 }
 
 /// Returns each shard that has pending transfers, along with the range of their transfer numbers.
@@ -237,7 +274,7 @@ pub fn read_outbox<V: View>(
             ..
         } = row;
         if let Some(fan_out_batch) = &fan_out_batch {
-            copied += fan_out_batch.envelope.len() * fan_out_batch.recipients.len();
+            copied += copy_bytes(fan_out_batch) as usize * fan_out_batch.recipients.len();
         }
         transfers.push(Transfer {
             number,

@@ -34,6 +34,7 @@ impl Gateway {
             partition: Some(partition.into()),
             name: replacement.name.to_owned(),
             expected_seq: replacement.expected_seq,
+            is_replaceable: !replacement.is_created_by_client,
             ..proto::ReplaceNamed::default()
         };
         let mut admitted = Admitted::default();
@@ -52,6 +53,11 @@ impl Gateway {
             let publish = Box::pin(self.payload_command(payload, shard, &mut admitted));
             command.publish = Some(publish.await.map_err(ReplaceError::Payload)?);
         }
+        let copies = command
+            .publish
+            .as_ref()
+            .map(|publish| self.admit_copies(publish, shard));
+        let _disks = copies.transpose().map_err(ReplaceError::Payload)?;
         let terms = RequestOptions {
             admission: Some(self.admit_to_memory(caller, 1, command.encoded_len())?),
             fresh: None,
@@ -88,6 +94,7 @@ impl Gateway {
                 let publication = self.direct_send(caller, queue, entry.clone(), shard, admitted);
                 Ok(proto::Publish {
                     publications: vec![publication.await?],
+                    ..proto::Publish::default()
                 })
             }
         }
@@ -105,7 +112,7 @@ impl Gateway {
         let (id, fifo) = (self.new_message_id(), queue.attributes.is_fifo());
         self.check_not_full(queue).await?;
         let partition = self.partition_for_copy(queue, id, &entry.group_id, shard)?;
-        self.admit_copy(queue, partition, entry.size_bytes, shard, admitted)
+        self.prepare_copy(queue, partition, entry.size_bytes, shard, admitted)
             .await?;
         let key = self.encryptor.message_key(queue).await?;
         let prepared = Prepared::new(caller, fifo, 0, id, entry, key.as_deref());

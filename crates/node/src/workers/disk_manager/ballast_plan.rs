@@ -52,7 +52,8 @@ pub(super) fn next_step(disk: &Disk) -> Step {
     if disk.is_log_stalled && disk.ballast_bytes > 0 {
         return Step::Release(file_bytes);
     }
-    let is_starved = space.free_bytes < disk.needs.flush_bytes + 2 * MIB;
+    let is_starved =
+        space.free_bytes < disk.needs.flush_bytes + disk.needs.overflow_bytes + 2 * MIB;
     let is_steady = space.free_bytes.saturating_add(FALL_BYTES) >= disk.previous_free_bytes;
     let spare_bytes = disk.ballast_bytes.saturating_sub(LAST_FILES * file_bytes);
     if is_starved && is_steady && disk.since_release >= RELEASE_INTERVAL && spare_bytes >= MIB {
@@ -89,6 +90,7 @@ mod tests {
             needs: DiskNeeds {
                 flush_bytes: 8 * MIB,
                 compaction_bytes: 32 * MIB,
+                overflow_bytes: 0,
             },
             data_bytes: 100 * MIB,
             ballast_bytes: ballast_mib * MIB,

@@ -84,7 +84,9 @@ impl DiskManager {
             since_release: history.released_at.map_or(Duration::MAX, |at| at.elapsed()),
             is_log_stalled: health.out_of_space_for.is_some(),
         };
-        let may_grow = (history.grow_failed_at).is_none_or(|at| at.elapsed() >= GROW_PAUSE);
+        // A restore relies on the space that was usable when it began.
+        let may_grow = (history.grow_failed_at).is_none_or(|at| at.elapsed() >= GROW_PAUSE)
+            && !(self.gateway.get()).is_some_and(|it| it.groups.meta.fence.is_closed());
         match ballast_plan::next_step(&disk) {
             Step::Release(bytes) => {
                 let released = spawn_blocking(move || ballast.release(bytes)).await;
@@ -150,6 +152,7 @@ impl DiskManager {
             is_at_risk: is_starved_by_other_files || self.log.health().out_of_space_for.is_some(),
             state_bytes: own.state_bytes,
             state_bytes_max: state_bytes_max(space, budget.reserve_bytes),
+            pending_copies: Vec::new(),
         });
     }
 
@@ -167,7 +170,7 @@ impl DiskManager {
         let peers = BTreeMap::from_iter(reports.iter().filter_map(|report| {
             // A node that cannot measure its disk space never rejects sends, so we treat its usable
             // space as unlimited.
-            let space = report.space.unwrap_or_default();
+            let space = report.space.clone().unwrap_or_default();
             let has_groups = !report.groups.is_empty();
             let replicates = has_groups && !space.is_standby && !space.is_at_risk;
             let peer = Peer {

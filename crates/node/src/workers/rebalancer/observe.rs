@@ -63,7 +63,7 @@ pub fn changed_zones(
 }
 
 fn disk_usage(report: &NodeReport) -> Option<DiskUsage> {
-    let used_bytes = report.space?.state_bytes;
+    let used_bytes = report.space.as_ref()?.state_bytes;
     Some(DiskUsage {
         used_bytes,
         capacity_bytes: used_bytes.saturating_add(report.usable_bytes?),

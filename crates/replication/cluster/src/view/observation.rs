@@ -99,6 +99,7 @@ impl Observation {
             report.usable_bytes.is_some_and(|it| it < LOW_DISK_BYTES)
                 || report
                     .space
+                    .as_ref()
                     .is_some_and(|it| it.is_at_risk || it.is_standby)
                 || report.cut_members().next().is_some()
         })

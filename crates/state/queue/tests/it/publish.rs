@@ -6,9 +6,9 @@ use prost::Message;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{self as proto, RejectionReason};
-use squorum_queue::{Limits, read_outbox};
-use squorum_types::ShardId;
+use squorum_queue::{Limits, copy_bytes, read_outbox};
 use squorum_types::limits::DEDUPLICATION_WINDOW_MS;
+use squorum_types::{Random, ShardId};
 
 use crate::replica::SHARD;
 use crate::scenario::Scenario;
@@ -53,7 +53,10 @@ fn publish(
         }],
     }];
     match scenario
-        .run(Operation::Publish(proto::Publish { publications }))
+        .run(Operation::Publish(proto::Publish {
+            publications,
+            ..Default::default()
+        }))
         .outcome
         .kind
     {
@@ -203,4 +206,35 @@ fn local_queues_bypass_the_outbox_unless_that_would_reorder_messages() {
     publish(&mut scenario, 0, &[known]).unwrap();
     assert_eq!(copies(&scenario, SHARD.0), [2, 1]);
     assert_eq!(scenario.receive_envelopes(10, 1_000).0.len(), 2);
+}
+
+#[test]
+fn pending_copies_follow_the_outbox_across_restarts() {
+    let seed = crate::seed().unwrap_or(1);
+    println!("SQUORUM_SEED={seed}");
+    let mut random = Random::new(seed);
+    let mut scenario = scenario(|_| (), Default::default());
+    for _ in 0..200 {
+        let shard = 5 + random.below(2) as u16;
+        let first = waiting(&scenario, shard).first().map(|it| it.number);
+        match (random.below(5), first) {
+            (0, _) => scenario.replica.restart(),
+            (1 | 2, Some(first)) => {
+                scenario.run(Operation::TruncateOutbox(proto::TruncateOutbox {
+                    target_shard: shard.into(),
+                    below: first + random.below(4),
+                    gone: Vec::new(),
+                }));
+            }
+            _ => {
+                let recipients = (0..=random.below(4)).map(|queue| (queue, shard.into()));
+                publish(&mut scenario, 0, &Vec::from_iter(recipients)).unwrap();
+            }
+        }
+        let batches = waiting(&scenario, shard).into_iter();
+        let batches = batches.filter_map(|transfer| transfer.fan_out_batch);
+        let expected = batches.map(|batch| copy_bytes(&batch) * batch.recipients.len() as u64);
+        let pending = scenario.replica.shard.pending_copies().get(&ShardId(shard));
+        assert_eq!(pending.copied().unwrap_or(0), expected.sum::<u64>());
+    }
 }

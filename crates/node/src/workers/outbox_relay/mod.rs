@@ -5,6 +5,8 @@
 //! the target shard accepts each number only once. The target also keeps the result of a transfer
 //! until the source shard has processed that result.
 
+mod admission;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
@@ -21,9 +23,11 @@ use squorum_queue::{outbox_key, read_outbox, read_outbox_targets, targets_of};
 use squorum_store::StateStore;
 use squorum_store::stub::is_stub;
 use squorum_types::service::ServiceError;
-use squorum_types::{GroupId, QueueId, ShardId};
+use squorum_types::{QueueId, ShardId};
+use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
+pub(crate) use self::admission::DELIVERY_BYTES_MAX;
 use crate::damage::RepairOutcome;
 use crate::disk_admission::DiskAdmission;
 use crate::error::{failed_read, unavailable};
@@ -41,6 +45,9 @@ const BYTES_MAX: usize = 256 * 1024;
 /// How long to wait for more published messages before removing the delivered ones from the outbox.
 /// Each removal costs a log entry and no client is waiting for it, so it is worth batching.
 const LINGER: Duration = Duration::from_millis(50);
+/// Size of the delivered copies at which their transfers are removed without waiting for more. Until
+/// then, admission control counts these copies twice.
+const LINGER_BYTES_MAX: u64 = 16 << 20;
 /// Delay before retrying a failed delivery.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
@@ -52,6 +59,8 @@ pub(crate) struct OutboxRelay {
     pub(crate) meta: MetaHandle,
     pub(crate) work: WorkDriver,
     pub(crate) disks: Arc<DiskAdmission>,
+    /// Enforces [`DELIVERY_BYTES_MAX`], with a permit for each byte.
+    pub(crate) deliveries: Arc<Semaphore>,
     pub(crate) traffic: Arc<Traffic>,
     pub(crate) gateway: WeakGateway,
 }
@@ -114,24 +123,30 @@ impl OutboxRelay {
         let Some(first) = transfers.first().map(|transfer| transfer.number) else {
             return Ok(());
         };
+        self.withhold_repairable(target, &mut transfers).await?;
+        let mut bytes = self.admit(target, &mut transfers)?;
+        let mut delivered_bytes = 0;
         loop {
-            self.withhold_repairable(target, &mut transfers).await?;
             let dead_letters = count_dead_letters(&transfers);
             let are_fan_out_batches = transfers
                 .iter()
                 .all(|transfer| transfer.fan_out_batch.is_some());
-            // Published messages were admitted to the target's disks before they were proposed.
-            if !are_fan_out_batches && !self.has_space_at(target) {
-                return Err(unavailable("the target shard is out of disk space"));
-            }
+            let memory = self.reserve_memory(target, bytes).await?;
             let Transferred { below, gone } = self.deliver(target, first, transfers).await?;
+            drop(memory);
             self.own.arrivals.record(target, below);
+            delivered_bytes += bytes;
             if are_fan_out_batches
                 && below < first + TRANSFERS_MAX as u64
+                && delivered_bytes < LINGER_BYTES_MAX
                 && let Ok(more) = timeout(LINGER, self.next(target, below)).await
             {
                 transfers = more?;
-                continue;
+                self.withhold_repairable(target, &mut transfers).await?;
+                if let Ok(more_bytes) = self.admit(target, &mut transfers) {
+                    bytes = more_bytes;
+                    continue;
+                }
             }
             let target_shard = target.0.into();
             let truncate = Operation::TruncateOutbox(TruncateOutbox {
@@ -168,16 +183,6 @@ impl OutboxRelay {
         match transfers.is_empty() {
             true => Err(unavailable("a damaged message is being repaired")),
             false => Ok(()),
-        }
-    }
-
-    /// Returns `false` if moving messages to `target` would fill a disk. A move between shards on
-    /// the same nodes is always allowed, because it frees as much space as it takes.
-    fn has_space_at(&self, target: ShardId) -> bool {
-        self.disks.has_space(target) || {
-            let membership = self.shards.membership();
-            let voters = |shard| membership.voters(GroupId::for_shard(shard));
-            voters(target).is_subset(&voters(self.own.id))
         }
     }
 
