@@ -111,6 +111,7 @@ mod tests {
         };
         let publish = Publish {
             publications: vec![publication; 2],
+            ..Publish::default()
         };
         let expected = [(0, 6 * copy), (1, 6 * copy), (2, 2 * copy)];
         let expected = expected.map(|(shard, bytes)| (ShardId(shard), bytes));
