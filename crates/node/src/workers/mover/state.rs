@@ -259,8 +259,8 @@ mod tests {
                 let parts = state.divide_space(&shares, &destination);
                 let parts = Vec::from_iter(parts.iter().map(|it| it[0].space));
                 assert_eq!(parts.iter().sum::<u32>(), space, "seed {seed}");
-                for at in 0..partitions {
-                    served[at] += parts[at].min(shares[at]);
+                for (at, part) in parts.into_iter().enumerate() {
+                    served[at] += part.min(shares[at]);
                 }
             }
             assert!(!served.contains(&0), "seed {seed}: {served:?}");

@@ -51,12 +51,10 @@ impl Generator {
             receive_count: 1 + random.below(5),
             first_received_at_ms: clock_ms.saturating_sub(age_ms),
             source: Some(proto::Partition {
-                queue: 77
-                    + self
-                        .profile
-                        .overtaking
-                        .then(|| random.below(3))
-                        .unwrap_or(0),
+                queue: match self.profile.overtaking {
+                    true => 77 + random.below(3),
+                    false => 77,
+                },
                 index: 0,
             }),
             dead_letter_source: "arn-of-77".to_owned(),
