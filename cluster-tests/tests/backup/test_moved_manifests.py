@@ -103,13 +103,20 @@ def in_newer_format(manifest: bytes) -> bytes:
         ("old/{}", in_newer_format),
         ("{} (copy).manifest", lambda content: content[:-1]),
         ("{}.gz", gzip.compress),
+        ("old.TGZ", gzip.compress),
     ],
-    ids=["expired and newer", "moved and newer", "truncated", "compressed"],
+    ids=["expired and newer", "moved and newer", "truncated", "compressed", "in an archive"],
 )
 def test_a_manifest_that_cannot_be_decoded_stops_prune(repository, old, name, change):
     (moved := old.parent / name.format(old.name)).parent.mkdir(exist_ok=True)
     old.rename(moved).write_bytes(change(moved.read_bytes()))
     assert_refused(repository, moved.name)
+
+
+def test_a_link_to_a_missing_volume_stops_prune(repository, old, tmp_path):
+    old.unlink()
+    (old.parent / "old").symlink_to(tmp_path / "unmounted")
+    assert_refused(repository, "backups/old")
 
 
 @pytest.mark.parametrize("closed", ["old", "old/kept.manifest"])

@@ -8,8 +8,10 @@ use crate::{Repository, RepositoryError};
 
 /// Every manifest is larger than its header and its checksum.
 const MANIFEST_BYTES_MIN: u64 = 44;
-/// The extensions of files that may hold a manifest in a compressed or encrypted form.
-const WRAPPERS: [&str; 7] = ["age", "bz2", "gpg", "gz", "xz", "zip", "zst"];
+/// The extensions of files that may hold a manifest in an archived, compressed or encrypted form.
+const WRAPPERS: [&str; 14] = [
+    "7z", "age", "bz2", "gpg", "gz", "lz4", "rar", "tar", "tbz2", "tgz", "txz", "xz", "zip", "zst",
+];
 
 /// Calls `visit` with the path and the contents of each manifest that is not listed as a backup. Fails
 /// if a file may be such a manifest but cannot be read.
@@ -44,9 +46,8 @@ fn may_be_manifest(path: &str) -> bool {
 }
 
 fn is_wrapped(path: &str) -> bool {
-    path.rsplit_once('.').is_some_and(|(inner, extension)| {
-        inner.ends_with(MANIFEST_SUFFIX) && WRAPPERS.contains(&extension)
-    })
+    let extension = path.rsplit_once('.').map_or("", |(_, extension)| extension);
+    WRAPPERS.iter().any(|it| it.eq_ignore_ascii_case(extension))
 }
 
 #[cfg(test)]

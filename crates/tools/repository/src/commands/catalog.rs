@@ -74,11 +74,13 @@ impl Catalog {
         if let Some(cluster) = cluster {
             newest.retain(|(_, backup)| cluster.matches(&backup.cluster_id));
             if newest.len() != 1 {
+                let found = match newest.len() {
+                    0 => "no readable backup of a cluster".to_owned(),
+                    count => format!("readable backups of {count} clusters"),
+                };
                 return Err(format!(
-                    "{} has readable backups of {} clusters whose ID starts with {}; `squorum \
-                     backup list` shows the IDs",
+                    "{} has {found} whose ID starts with {}; `squorum backup list` shows the IDs",
                     repository.location(),
-                    newest.len(),
                     cluster.0
                 )
                 .into());

@@ -62,7 +62,9 @@ impl Search<'_> {
     fn add(&mut self, path: &Path, entry: &DirEntry) -> io::Result<()> {
         let (kind, name) = (entry.file_type()?, path.to_string_lossy());
         let is_followed = kind.is_symlink() && path.starts_with(self.own_folder);
-        if kind.is_dir() || (is_followed && fs::metadata(entry.path())?.is_dir()) {
+        // The target of a broken link may be on a volume that is not mounted.
+        let broken = |error| io::Error::other(format!("the link cannot be followed: {error}"));
+        if kind.is_dir() || (is_followed && fs::metadata(entry.path()).map_err(broken)?.is_dir()) {
             let is_skipped = SKIPPED.iter().any(|it| path.ends_with(it));
             if !is_skipped && self.seen.insert(entry.path().canonicalize()?) {
                 self.pending.push_back(path.to_owned());
