@@ -4,8 +4,9 @@ import time
 
 import pytest
 
+from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.schedule import FUTURE, Group, assert_no_run, at, fails, take_one
-from squorum_tests.sqs.topic import queue_arn
+from squorum_tests.sqs.topic import queue_arn, queue_at
 
 QUEUE = queue_arn("jobs")
 
@@ -39,6 +40,17 @@ def test_a_schedule_that_is_created_again_does_not_repeat_its_run(group, queue, 
         group.create("s", jobs.arn, expression, ClientToken="one")
         assert group.names() == ["s"]
     assert_no_run(group, jobs)
+
+
+def test_a_dropped_run_is_tried_again(group, node, unique):
+    name, expression = unique(), "at(2020-01-01T00:00:00)"
+    dropped = node.metric("squorum_schedule_runs", outcome="dropped")
+    group.create("s", queue_arn(name), expression, Input="run", ClientToken="one")
+    wait_for(lambda: node.metric("squorum_schedule_runs", outcome="dropped") > dropped)
+    group.delete("s")
+    jobs = queue_at(node.endpoint, name)
+    group.create("s", jobs.arn, expression, Input="run", ClientToken="one")
+    assert take_one(jobs)["Body"] == "run"
 
 
 def test_a_deleted_group_is_created_again(scheduler, unique):

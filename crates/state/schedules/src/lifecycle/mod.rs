@@ -227,6 +227,10 @@ pub fn repeat_creation(
     new.last = last_run(old);
     if let (Some(last), Some(next)) = (&new.last, &new.next) {
         let timetable = timetable_of(definition)?;
+        // A dropped run has delivered nothing, so the only run of a schedule may be tried again.
+        if last.outcome() == RunOutcome::Dropped && timetable.after(time_of(next)).is_none() {
+            return Ok(Some(Schedule { last: None, ..new }));
+        }
         let due_ms = last.scheduled_at_ms.max(new.created_at_ms);
         let time = match time_of(next) {
             time if time.at_ms > due_ms => Some(time),
