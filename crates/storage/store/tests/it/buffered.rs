@@ -247,5 +247,5 @@ fn rows_that_are_deleted_while_the_disk_is_full_need_no_space() {
     assert!(store.disk_needs().overflow_bytes > 0);
     store.commit(batch([(key(1, 1), Change::Delete)])).unwrap();
     assert_eq!(store.disk_needs().overflow_bytes, 0);
-    assert_eq!(store.flush(), Ok(()));
+    assert_eq!(store.failure(), None);
 }
