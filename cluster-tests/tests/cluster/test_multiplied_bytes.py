@@ -118,6 +118,13 @@ def consume_until_complete(queues, tags):
         print(f"{before} copies were missing, and {sum(map(len, missing.values()))} are now")
 
 
+def is_rejection_reported(topic, node, uncertain):
+    """Publishes a message that is too large for the disk, and looks for the finding."""
+    uncertain.add("large")
+    code_of(lambda: topic.publish(body_of("large", BODY_BYTES)))
+    return "sends-rejected" in json.dumps(node.status())
+
+
 def assert_serving(nodes):
     """Checks that sends are accepted again once the queues are empty."""
     seconds_until_taken(queue_at(nodes[-1].endpoint, "afterwards"))
@@ -135,6 +142,7 @@ def test_publishes_are_throttled_before_their_copies_fill_the_disk(start_nodes, 
     assert copies_bytes < disk_bytes
     # Every copy arrives although nothing is consumed.
     wait_for(lambda: all(queue.counters()[0] >= len(acknowledged) for queue in queues))
+    wait_for(lambda: is_rejection_reported(topic, nodes[-1], uncertain))
     for queue in queues[:2]:
         received = {tag_of(message) for message in drain(nodes[-1].endpoint, queue)}
         assert acknowledged <= received <= acknowledged | uncertain

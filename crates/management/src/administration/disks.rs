@@ -40,6 +40,20 @@ impl Administration {
                  can still receive and delete messages. The cluster automatically starts \
                  accepting messages again once there is enough space.",
             )
+            .escalate_if(true)
+        });
+        let rejection = rejection.or_else(|| {
+            let reason = self.gateway.disks.recent_rejection()?;
+            Some(Finding::new(
+                FindingKind::SendsRejected,
+                "some sends or publishes are being rejected because a disk is nearly full",
+                format!(
+                    "A request was rejected because {}.",
+                    names.replace_ids(&reason)
+                ),
+                "Consume or purge the largest queues, or enlarge the disk. Small messages for \
+                 queues without a backlog are still accepted.",
+            ))
         });
         findings.chain(rejection).collect()
     }

@@ -110,16 +110,17 @@ impl Allowance {
             && !self.disk.lacks_headroom_for(self.held_bytes(queue))
     }
 
-    pub(super) fn check_headroom(&self, queue: QueueId) -> Result<(), ServiceError> {
+    /// Fails if `queue` is too large for more messages. The error refers to it as `label`.
+    pub(super) fn check_headroom(&self, queue: QueueId, label: &str) -> Result<(), ServiceError> {
         let held_bytes = self.held_bytes(queue);
         if self.disk.lacks_headroom_for(held_bytes) {
-            return Err(self.rejection(&format!(", and this queue holds {} MiB", held_bytes >> 20)));
+            return Err(self.rejection(&format!(", and {label} holds {} MiB", held_bytes >> 20)));
         }
         Ok(())
     }
 
     pub(crate) fn admit(&self, queue: QueueId, bytes: u64) -> Result<(), ServiceError> {
-        self.check_headroom(queue)?;
+        self.check_headroom(queue, "this queue")?;
         if !update(&self.remaining_bytes, |left| left.checked_sub(bytes)) {
             return Err(self.rejection(""));
         }
@@ -134,8 +135,15 @@ impl Allowance {
             (bytes <= left || may_overdraw).then(|| left.saturating_sub(bytes))
         };
         if !update(&self.remaining_bytes, take) {
-            let mib = bytes.div_ceil(1 << 20);
-            return Err(self.rejection(&format!(", and the copies of this request need {mib} MiB")));
+            let (mib, mib_max) = (bytes.div_ceil(1 << 20), (2 * self.share_bytes) >> 20);
+            let limit = if bytes > 2 * self.share_bytes {
+                format!(", but one request may take only {mib_max} MiB of that space")
+            } else {
+                String::new()
+            };
+            return Err(
+                self.rejection(&format!(", and the request's copies need {mib} MiB{limit}"))
+            );
         }
         Ok(())
     }

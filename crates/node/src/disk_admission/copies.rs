@@ -46,7 +46,7 @@ impl DiskAdmission {
         for recipient in batches.flat_map(|batch| &batch.recipients) {
             let queue = QueueId(recipient.partition.unwrap_or_default().queue);
             let mut disks = allowances.of(ShardId(recipient.shard as u16)).iter();
-            disks.try_for_each(|disk| disk.check_headroom(queue))?;
+            disks.try_for_each(|disk| disk.check_headroom(queue, "a subscribed queue"))?;
         }
         let bytes = bytes_by_shard(publish, topic_shard);
         let mut by_disk = BTreeMap::new();

@@ -75,6 +75,7 @@ impl DiskAdmission {
         });
         Some(SpaceReport {
             pending_copies: pending_copies.collect(),
+            recent_rejection: self.own_recent_rejection().unwrap_or_default(),
             ..self.standby.report()?
         })
     }

@@ -37,6 +37,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// Minimum interval between measurements of queue sizes. Measuring reads the state store's indexes,
 /// so it is done less often than the disk space check.
 const MEASURE_INTERVAL: Duration = Duration::from_secs(1);
+/// Time for which the status reports that a request was rejected.
+const REJECTION_REPORTED_FOR: Duration = Duration::from_secs(5);
 /// A queue ID that is never assigned, so that it is treated as an empty queue.
 pub const EMPTY_QUEUE: QueueId = QueueId(u64::MAX);
 
@@ -67,6 +69,8 @@ struct LastCheck {
     /// The sizes of the local replicas, which stand in for those that a member does not report.
     estimated_sizes: Arc<[ShardSize]>,
     allowances: Arc<Allowances>,
+    /// The time and the reason of the latest rejection of a client's request.
+    rejection: Option<(Instant, String)>,
 }
 
 /// The allowances of each shard's disks.
@@ -143,6 +147,26 @@ impl DiskAdmission {
             _ => None,
         });
         full.collect()
+    }
+
+    /// Records that a client's request has been rejected, so that the status can report it.
+    pub(crate) fn record_rejection(&self, error: &ServiceError) {
+        if let ServiceError::DiskFull { reason } = error {
+            self.last.lock().rejection = Some((Instant::now(), reason.clone()));
+        }
+    }
+
+    fn own_recent_rejection(&self) -> Option<String> {
+        let (at, reason) = self.last.lock().rejection.clone()?;
+        (at.elapsed() < REJECTION_REPORTED_FOR).then_some(reason)
+    }
+
+    /// Returns the reason for which some member has rejected a request in the last few seconds.
+    pub fn recent_rejection(&self) -> Option<String> {
+        let reports = self.members().into_iter().filter_map(|member| member.space);
+        reports
+            .map(|it| it.recent_rejection)
+            .find(|reason| !reason.is_empty())
     }
 
     /// Returns the space available for new messages on this node's disk. The value is reported to

@@ -118,7 +118,7 @@ impl Gateway {
         topic_shard: ShardId,
     ) -> Result<DiskReservation, ServiceError> {
         let admitted = self.disks.admit_copies(command, topic_shard);
-        admitted.inspect_err(|_| self.activity.metrics.sends_rejected_by_disk.increment())
+        admitted.inspect_err(|error| self.record_disk_rejection(error))
     }
 
     /// Builds the command that delivers the copies of published messages from `topic_shard`.

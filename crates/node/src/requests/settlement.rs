@@ -48,7 +48,7 @@ impl Settlements {
         self.unsettled.subscribe()
     }
 
-    /// Waits until the shard knows the fate of every receive.
+    /// Waits until the shard knows the outcome of every receive.
     pub(crate) async fn settled(&self) {
         self.unsettled.closed().await;
     }

@@ -334,9 +334,10 @@ finding_kinds! {
     }
     SendsRejected {
         code: "sends-rejected",
-        severities: [Critical],
-        meaning: "A member's disk has no usable space left, so the shards that it stores are \
-            rejecting new messages. Clients can still receive and delete messages, and purge queues.",
+        severities: [Warning, Critical],
+        meaning: "A member's disk is nearly full, and a send or publish has been rejected in the last \
+            five seconds. The finding is critical if no usable space is left, so that the shards on \
+            that disk reject all new messages. Clients can still receive and delete messages, and purge queues.",
         action: "Enlarge the disk, or free up space by consuming messages or purging a queue. The \
             cluster then accepts messages again.",
         page: ("Disks", "operate/disks.md"),

@@ -134,7 +134,12 @@ impl Gateway {
         bytes: usize,
     ) -> Result<(), ServiceError> {
         let admitted = self.disks.admit(shard, queue, bytes as u64);
-        admitted.inspect_err(|_| self.activity.metrics.sends_rejected_by_disk.increment())
+        admitted.inspect_err(|error| self.record_disk_rejection(error))
+    }
+
+    pub(super) fn record_disk_rejection(&self, error: &ServiceError) {
+        self.activity.metrics.sends_rejected_by_disk.increment();
+        self.disks.record_rejection(error);
     }
 
     pub(super) fn admit_to_memory(
