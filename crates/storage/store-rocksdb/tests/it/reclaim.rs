@@ -14,6 +14,8 @@ fn mib_left_after_deleting(mib: u8) -> u64 {
         ..Options::default()
     };
     let store = RocksStore::open(&directory.path().join("db"), &options).unwrap();
+    // An automatic compaction would free the range too.
+    store.allow_compactions(false).unwrap();
     let mut batch = WriteBatch::new();
     for number in 0..mib {
         batch.put(Bytes::from(vec![1, number]), vec![number; MIB as usize]);
