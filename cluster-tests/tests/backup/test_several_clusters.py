@@ -47,7 +47,7 @@ def test_the_operator_chooses_the_cluster_to_restore(history, repository, start_
     message = repository.fail("restore", node=target)
     assert f"--cluster {lost['cluster_id']}: backup {lost['id']} with 2 messages" in message
     assert f"--cluster {empty['cluster_id']}: backup {empty['id']} with 0 messages" in message
-    assert "of 0 clusters" in repository.fail("restore", "--cluster", "0" * 32, node=target)
+    assert "no readable backup" in repository.fail("restore", "--cluster", "0" * 32, node=target)
     assert repository.restore(target, "--cluster", lost["cluster_id"][:8])["backup"] == lost
     backlog.consume(target, range(2))
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::fs::{self, DirEntry};
 use std::io::{self, ErrorKind};
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use super::directory::{file_object, is_absent};
 use super::{Object, StoreError};
@@ -62,9 +62,7 @@ impl Search<'_> {
     fn add(&mut self, path: &Path, entry: &DirEntry) -> io::Result<()> {
         let (kind, name) = (entry.file_type()?, path.to_string_lossy());
         let is_followed = kind.is_symlink() && path.starts_with(self.own_folder);
-        // The target of a broken link may be on a volume that is not mounted.
-        let broken = |error| io::Error::other(format!("the link cannot be followed: {error}"));
-        if kind.is_dir() || (is_followed && fs::metadata(entry.path()).map_err(broken)?.is_dir()) {
+        if kind.is_dir() || (is_followed && is_link_to_directory(&entry.path())?) {
             let is_skipped = SKIPPED.iter().any(|it| path.ends_with(it));
             if !is_skipped && self.seen.insert(entry.path().canonicalize()?) {
                 self.pending.push_back(path.to_owned());
@@ -86,5 +84,20 @@ impl Search<'_> {
             }
             _ => Ok(()),
         }
+    }
+}
+
+/// A broken link is absent, unless it leads out of its directory. Its target may then be on a volume
+/// that is not mounted.
+fn is_link_to_directory(link: &Path) -> io::Result<bool> {
+    let target = fs::read_link(link)?;
+    let is_local = target
+        .components()
+        .all(|it| matches!(it, Component::Normal(_) | Component::CurDir));
+    match fs::metadata(link) {
+        Err(error) if !is_local => Err(io::Error::other(format!(
+            "the link cannot be followed: {error}"
+        ))),
+        metadata => Ok(metadata?.is_dir()),
     }
 }
