@@ -167,6 +167,7 @@ def test_the_values_of_version_0_3_0_can_be_reused(tmp_path):
     chart = shutil.copytree(manual.CHART, tmp_path / "chart")
     old = programs.run(tmp_path, "git", f"--git-dir={ROOT / '.git'}", "show", VALUES_OF_0_3_0)
     (chart / "values.yaml").write_text(old)
+    changed_defaults = {"maxRoundTripMs": 100, "backup": {"timeoutSeconds": 0}}
     for added in ((), ("mesh.yaml", "backup-role.yaml", "dual-stack.yaml", "openshift.yaml")):
-        reused = render(tmp_path, *ALL_JOBS, *added, chart=chart, maxRoundTripMs=100)
+        reused = render(tmp_path, *ALL_JOBS, *added, chart=chart, **changed_defaults)
         assert reused == render(tmp_path, *ALL_JOBS, *added)
