@@ -39,7 +39,8 @@ class DiskCopy:
         return any(hmac.digest(key, content, "sha256") == tag for key in self._possible_keys())
 
     def has_receipt_handle_key(self, handle: str) -> bool:
-        raw = base64.urlsafe_b64decode(handle)
+        # Below feature level 18, a handle has 52 characters of base64.
+        raw = base64.urlsafe_b64decode(handle) if len(handle) == 52 else bytes.fromhex(handle)
         fields, check = raw[:-HANDLE_CHECK_BYTES], raw[-HANDLE_CHECK_BYTES:]
         digests = (hashlib.sha256(key + fields).digest() for key in self._possible_keys())
         return any(digest.startswith(check) for digest in digests)

@@ -45,7 +45,7 @@ def consume(queue) -> None:
 
 @pytest.mark.long("backs up and restores a large backlog")
 @pytest.mark.timeout(7200)
-def test_size_and_duration_do_not_matter(start_cluster, start_node, tmp_path, figures):
+def test_size_and_duration_do_not_matter(start_cluster, start_node, tmp_path):
     # Three replicas, the backup, and the logs.
     needed_bytes = int(4.3 * BACKLOG_MIB * MIB)
     if shutil.disk_usage(tmp_path).free < needed_bytes:
@@ -69,12 +69,8 @@ def test_size_and_duration_do_not_matter(start_cluster, start_node, tmp_path, fi
         shutil.rmtree(node.data_dir)
 
     restored, restore_mib = large.measure("restore", target := start_node(shards=SHARDS))
-    figures.note(
-        backup_seconds=created["duration_ms"] // 1000,
-        restore_seconds=restored["duration_ms"] // 1000,
-        create_mib=f"{create_baseline_mib} to {create_mib}",
-        restore_mib=f"{restore_baseline_mib} to {restore_mib}",
-    )
+    print(f"create: {created['duration_ms']} ms, {create_baseline_mib} to {create_mib} MiB")
+    print(f"restore: {restored['duration_ms']} ms, {restore_baseline_mib} to {restore_mib} MiB")
     assert created["duration_ms"] >= BACKUP_SECONDS_MIN * 1000
     assert restored["backup"] == created["backup"]
     assert queue_of(target, "backlog").counters() == (MESSAGES, 0, 0)

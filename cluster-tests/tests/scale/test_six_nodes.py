@@ -237,7 +237,10 @@ def test_a_shard_without_a_majority_affects_only_its_own_partitions(six):
             queues = [through(six, index, name) for index in six.running]
             for queue, body in zip(queues, bodies, strict=True):
                 send(queue, body)
-            assert queues[0].counters() == (len(bodies), 0, 0)
+            if any(it["shard"] in lost for it in six.partitions(name, six.running[0])):
+                assert code_of(queues[0].counters) == "ServiceUnavailable"
+            else:
+                assert queues[0].counters() == (len(bodies), 0, 0)
             assert sorted(consume(queues, len(bodies))) == bodies
         unavailable = through(six, six.running[0], stuck)
         assert code_of(lambda: send(unavailable, "before")) == "ServiceUnavailable"
