@@ -167,7 +167,7 @@ impl Gossip {
             }
             was_alive = is_alive || (was_alive && is_verifying);
             if result.is_err() && !is_alive {
-                search.step(self, node).await;
+                Box::pin(search.step(self, node)).await;
             }
         }
     }
