@@ -56,10 +56,7 @@ impl ReceiptHandle {
         if !Feature::AlphanumericHandles.is_enabled_at(feature_level) {
             return URL_SAFE_NO_PAD.encode(bytes);
         }
-        // `hex::encode` is slower, because it appends one character at a time.
-        let mut digits = vec![0; 2 * HANDLE_BYTES];
-        hex::encode_to_slice(bytes, &mut digits).expect("the buffer has two digits for each byte");
-        String::from_utf8(digits).expect("hexadecimal digits are ASCII")
+        hex::encode(bytes)
     }
 
     pub fn decode(text: &str, key: &ReceiptHandleKey) -> Result<ReceiptHandle, ReceiptHandleError> {
@@ -86,8 +83,8 @@ impl ReceiptHandle {
 fn decode_bytes(text: &str) -> Option<[u8; HANDLE_BYTES]> {
     let mut bytes = [0; HANDLE_BYTES];
     let is_valid = if text.len() == 2 * HANDLE_BYTES {
-        !text.bytes().any(|digit| digit.is_ascii_uppercase())
-            && hex::decode_to_slice(text, &mut bytes).is_ok()
+        hex::decode_to_slice(text, &mut bytes).is_ok()
+            && hex::Buffer::<HANDLE_BYTES>::new().format(&bytes) == text
     } else {
         URL_SAFE_NO_PAD.decode_slice(text, &mut bytes) == Ok(HANDLE_BYTES)
     };

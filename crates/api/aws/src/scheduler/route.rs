@@ -35,8 +35,8 @@ pub(crate) struct Route {
 
 /// Returns `true` if the path starts like that of an action.
 pub(crate) fn has_path(head: &Parts) -> bool {
-    let first = head.uri.path().split('/').nth(1);
-    matches!(first, Some("schedules" | "schedule-groups" | "tags"))
+    let first = head.uri.path().as_bytes().split(|it| *it == b'/').nth(1);
+    matches!(first, Some(b"schedules" | b"schedule-groups" | b"tags"))
 }
 
 impl Route {
