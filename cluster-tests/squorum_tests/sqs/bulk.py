@@ -82,9 +82,9 @@ class Burial:
     too often and leaves, until the block ends or the queue is deleted. What was handed out meanwhile is
     kept by tag, with the time of the last call."""
 
-    def __init__(self, endpoint: str, queue: Queue, workers: int = WORKERS):
+    def __init__(self, endpoint: str, queue: Queue, workers: int = WORKERS, wait_seconds: int = 0):
         self.last_seen: dict[str, float] = {}
-        self._endpoint, self._queue = endpoint, queue
+        self._endpoint, self._queue, self._wait_seconds = endpoint, queue, wait_seconds
         self._over = threading.Event()
         self._pool = ThreadPoolExecutor(workers)
         self._done = [self._pool.submit(self._work) for _ in range(workers)]
@@ -103,7 +103,7 @@ class Burial:
         while not self._over.is_set():
             started = time.monotonic()
             try:
-                messages = mine.receive(VisibilityTimeout=0)
+                messages = mine.receive(VisibilityTimeout=0, wait=self._wait_seconds)
             except mine.sqs.exceptions.QueueDoesNotExist:
                 return
             for message in messages:

@@ -7,6 +7,8 @@ lost.
 import contextlib
 import itertools
 import json
+import shutil
+import threading
 import time
 
 import pytest
@@ -187,7 +189,10 @@ def test_a_full_disk_of_messages_is_dead_lettered(start_nodes, count):
         [node.endpoint for node in nodes], Queue(impatient_sqs(nodes[0].endpoint), source.url), "m"
     )
     look(nodes[0].endpoint, source)
-    with Burial(nodes[-1].endpoint, source, workers=PUBLISHERS):
+    with (
+        keeping_space_for_a_flush(nodes),
+        Burial(nodes[-1].endpoint, source, workers=PUBLISHERS, wait_seconds=1),
+    ):
         wait_until_empty(source)
     consume_until_complete([dead], filled.taken)
     assert_serving(nodes)
@@ -201,10 +206,30 @@ def test_a_full_disk_of_messages_is_redriven(start_nodes, count):
     filled = fill(
         [node.endpoint for node in nodes], Queue(impatient_sqs(nodes[0].endpoint), dead.url), "m"
     )
-    dead.sqs.start_message_move_task(SourceArn=dead.arn, DestinationArn=source.arn)
-    wait_until_empty(dead)
+    with keeping_space_for_a_flush(nodes):
+        dead.sqs.start_message_move_task(SourceArn=dead.arn, DestinationArn=source.arn)
+        wait_until_empty(dead)
     consume_until_complete([source], filled.taken)
     assert_serving(nodes)
+
+
+@contextlib.contextmanager
+def keeping_space_for_a_flush(nodes):
+    """Checks that no disk comes close to being completely full while the block runs."""
+    is_over, samples = threading.Event(), []
+
+    def sample():
+        while not is_over.wait(0.02):
+            samples.extend(shutil.disk_usage(node.data_dir).free for node in nodes)
+
+    (sampler := threading.Thread(target=sample)).start()
+    try:
+        yield
+    finally:
+        is_over.set()
+        sampler.join()
+    print(f"lowest free space: {min(samples) // MIB} MiB")
+    assert min(samples) > 16 * MIB
 
 
 def source_and_dead_letters(node):

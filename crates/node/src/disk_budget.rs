@@ -11,6 +11,9 @@
 //! | compaction | the input of one compaction, or the size of all files if that is smaller |
 //! | write-ahead log | 1/16 of the disk, between 4 and 64 MiB |
 //!
+//! Dead letters and redrives may use half of the space for a compaction, because they free as much
+//! as they write.
+//!
 //! The reserve for the log can be small because every checkpoint purges the log, and checkpoints
 //! run more often when space is low.
 
@@ -63,6 +66,8 @@ pub struct Budget {
     pub usable_bytes: u64,
     /// Space reserved for all writes other than sends.
     pub(crate) reserve_bytes: u64,
+    /// The part of the reserve that is still available to dead letters and redrives.
+    pub(crate) move_reserve_bytes: u64,
     /// Space available for the output files of a compaction.
     pub(crate) rewrite_bytes: u64,
     /// Space available to a compaction if it also borrows the space that is reserved for the log.
@@ -83,6 +88,8 @@ impl Budget {
         let usable_bytes =
             rewrite_bytes.saturating_sub(needs.compaction_bytes + needs.overflow_bytes);
         let reserve_bytes = needs.flush_bytes + needs.compaction_bytes + log_bytes;
+        let move_bytes =
+            rewrite_bytes.saturating_sub(needs.compaction_bytes / 2 + needs.overflow_bytes);
         let level = match usable_bytes {
             0 => SpaceLevel::Full,
             usable if usable < reserve_bytes => SpaceLevel::Tight,
@@ -92,6 +99,7 @@ impl Budget {
             level,
             usable_bytes,
             reserve_bytes,
+            move_reserve_bytes: move_bytes - usable_bytes,
             rewrite_bytes,
             rewrite_bytes_max,
             // Allow compactions as long as half of their worst-case space is available, since most
@@ -137,6 +145,13 @@ mod tests {
         assert!(full.allows_auto_compaction);
         assert!(!budget(59, 512).allows_auto_compaction);
         assert_eq!(budget(0, 512).rewrite_bytes, 0);
+    }
+
+    #[test]
+    fn moves_stop_after_sends_and_before_compactions() {
+        let move_reserve_mib = |free_mib| budget(free_mib, 512).move_reserve_bytes / MIB;
+        assert_eq!([512, 80, 70, 60].map(move_reserve_mib), [20, 20, 10, 0]);
+        assert!(budget(60, 512).allows_auto_compaction);
     }
 
     #[test]

@@ -118,6 +118,8 @@ pub enum Feature {
     /// A shard records whether clients have stored anything in it, so that declared schedules and
     /// subscriptions do not prevent a restore.
     UnusedShards,
+    /// An entry can limit the size of the messages that it moves to other queues.
+    PacedMoves,
 }
 
 impl Feature {
@@ -163,6 +165,7 @@ impl Feature {
             Feature::UnusedShards
             | Feature::AlphanumericHandles
             | Feature::MoveOvertaking
+            | Feature::PacedMoves
             | Feature::ConfirmedReceives => 18,
         }
     }

@@ -1,6 +1,6 @@
 //! Rations the usable space of one disk.
 //!
-//! Three rules apply:
+//! Four rules apply:
 //!
 //! 1. Between two disk space checks, the gateways together admit only a fraction of the usable
 //!    space on the fullest disk. This leaves enough space for the messages that are still being
@@ -9,6 +9,7 @@
 //!    therefore rejected first, while a queue without a backlog accepts messages until no usable
 //!    space is left.
 //! 3. The space that is promised to copies of published messages is not available for new ones.
+//! 4. Messages that move between queues on the same disks may also use a part of the reserve.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -25,11 +26,17 @@ use crate::disk_budget::required_headroom;
 /// later to the state store.
 const CHECKS_UNTIL_VISIBLE: u64 = 4;
 
+/// A moved message is written to the outbox, to the log and to its new queue. Freeing its old copy
+/// may mean relocating other messages too.
+const WRITES_PER_MOVE: u64 = 4;
+
 /// The free and usable space on a member's disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct MemberDisk {
     pub(crate) node: NodeId,
     pub(crate) usable_bytes: u64,
+    /// The space that moves may use in addition to `usable_bytes`.
+    pub(crate) move_reserve_bytes: u64,
     pub(crate) space: Space,
 }
 
@@ -62,8 +69,9 @@ pub(crate) struct Allowance {
     remaining_bytes: AtomicU64,
     /// The usable space including `promised_bytes`, which is what transfers may fill.
     transfer_bytes_max: u64,
-    /// Number of bytes that this node's outbox relays may still deliver.
-    remaining_transfer_bytes: AtomicU64,
+    /// Number of bytes that this node's outbox relays have delivered.
+    transferred_bytes: AtomicU64,
+    gateways: u64,
 }
 
 impl Allowance {
@@ -75,8 +83,9 @@ impl Allowance {
         gateways: usize,
         queue_bytes: BTreeMap<QueueId, u64>,
     ) -> Allowance {
-        let share_of = |bytes| bytes / CHECKS_UNTIL_VISIBLE / gateways.max(1) as u64;
+        let gateways = gateways.max(1) as u64;
         let usable_bytes = disk.usable_bytes.saturating_sub(promised_bytes);
+        let share_bytes = usable_bytes / CHECKS_UNTIL_VISIBLE / gateways;
         Allowance {
             disk: MemberDisk {
                 usable_bytes,
@@ -84,10 +93,11 @@ impl Allowance {
             },
             promised_bytes,
             queue_bytes,
-            share_bytes: share_of(usable_bytes),
-            remaining_bytes: AtomicU64::new(share_of(usable_bytes)),
+            share_bytes,
+            remaining_bytes: AtomicU64::new(share_bytes),
             transfer_bytes_max: disk.usable_bytes,
-            remaining_transfer_bytes: AtomicU64::new(share_of(disk.usable_bytes)),
+            transferred_bytes: AtomicU64::new(0),
+            gateways,
         }
     }
 
@@ -148,10 +158,30 @@ impl Allowance {
         Ok(())
     }
 
-    /// Returns `true` if an outbox relay may deliver `bytes` to this disk now.
+    /// Returns `true` if an outbox relay may deliver `bytes` of new data to this disk now.
     pub(super) fn admit_transfer(&self, bytes: u64) -> bool {
-        let take = |left: u64| (left > 0).then(|| left.saturating_sub(bytes));
-        bytes <= self.transfer_bytes_max && update(&self.remaining_transfer_bytes, take)
+        self.admit_within(self.transfer_bytes_max, bytes)
+    }
+
+    /// Returns `true` if an outbox relay may deliver `bytes` that come from this same disk now.
+    pub(super) fn admit_move(&self, bytes: u64) -> bool {
+        self.admit_within(self.move_bytes_max(), bytes)
+    }
+
+    fn admit_within(&self, bytes_max: u64, bytes: u64) -> bool {
+        let share_bytes = bytes_max / CHECKS_UNTIL_VISIBLE / self.gateways;
+        let add = |sum: u64| (sum < share_bytes).then(|| sum.saturating_add(bytes));
+        bytes <= bytes_max && update(&self.transferred_bytes, add)
+    }
+
+    fn move_bytes_max(&self) -> u64 {
+        (self.transfer_bytes_max).saturating_add(self.disk.move_reserve_bytes)
+    }
+
+    /// Returns the size of the messages that all shards on this disk together may add to their
+    /// outboxes between two checks.
+    pub(super) fn move_share_bytes(&self) -> u64 {
+        self.move_bytes_max() / CHECKS_UNTIL_VISIBLE / WRITES_PER_MOVE
     }
 
     fn rejection(&self, detail: &str) -> ServiceError {
@@ -191,6 +221,7 @@ mod tests {
         let fullest = MemberDisk {
             node: NodeId(7),
             usable_bytes,
+            move_reserve_bytes: 12 * MIB,
             space: Space {
                 free_bytes: 90 * MIB,
                 total_bytes: 512 * MIB,
@@ -257,6 +288,14 @@ mod tests {
         assert!(!allowance.admit_transfer(12 * MIB + 1));
         assert!(allowance.admit_transfer(4 * MIB));
         assert!(!allowance.admit_transfer(1));
+    }
+
+    #[test]
+    fn moves_take_a_share_of_their_reserve_when_nothing_is_usable() {
+        let full = allowance(0);
+        assert!(!full.admit_transfer(1) && !full.admit_move(12 * MIB + 1));
+        assert!(full.admit_move(MIB - 1) && full.admit_move(MIB));
+        assert!(!full.admit_move(1));
     }
 
     #[test]

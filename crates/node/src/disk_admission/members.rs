@@ -80,17 +80,24 @@ impl DiskAdmission {
         })
     }
 
+    fn own_disk(&self) -> Option<MemberDisk> {
+        let space = self.log.space()?;
+        let budget = Budget::new(space, self.store.disk_needs());
+        Some(MemberDisk {
+            node: self.view.node(),
+            usable_bytes: budget.usable_bytes,
+            move_reserve_bytes: budget.move_reserve_bytes,
+            space,
+        })
+    }
+
     /// Returns the disks of this node and of the live members, omitting any disk whose size is
     /// unknown.
     ///
     /// A member that is down does not block sends. It catches up after it restarts.
     pub(super) fn members(&self) -> Vec<ReportedDisk> {
-        let own = self.log.space().map(|space| ReportedDisk {
-            disk: MemberDisk {
-                node: self.view.node(),
-                usable_bytes: Budget::new(space, self.store.disk_needs()).usable_bytes,
-                space,
-            },
+        let own = self.own_disk().map(|disk| ReportedDisk {
+            disk,
             space: self.space_report(),
             shard_sizes: self.shard_sizes(),
         });
@@ -108,6 +115,7 @@ impl DiskAdmission {
                 disk: MemberDisk {
                     node: *node,
                     usable_bytes: report.usable_bytes.unwrap_or_else(estimate),
+                    move_reserve_bytes: report.space.as_ref().map_or(0, |it| it.move_reserve_bytes),
                     space: Space {
                         free_bytes: disk.free_bytes,
                         total_bytes: disk.total_bytes,

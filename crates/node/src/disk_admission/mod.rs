@@ -6,6 +6,7 @@
 mod allowance;
 mod copies;
 mod members;
+mod moves;
 mod placed;
 mod queue_sizes;
 mod standby;
@@ -117,13 +118,6 @@ impl DiskAdmission {
         let allowances = self.allowances();
         let mut disks = allowances.of(shard).iter();
         disks.try_for_each(|disk| disk.admit(queue, bytes))
-    }
-
-    /// Returns `true` if `bytes` of messages from an outbox may be delivered to `shard` now.
-    pub(crate) fn admit_transfer(&self, shard: ShardId, bytes: u64) -> bool {
-        let allowances = self.allowances();
-        let mut disks = allowances.of(shard).iter();
-        disks.all(|disk| disk.admit_transfer(bytes))
     }
 
     /// Returns `true` if the shard's disks have space for more messages in a queue without a backlog.

@@ -187,6 +187,7 @@ mod tests {
             disk: MemberDisk {
                 node: NodeId(node),
                 usable_bytes: usable_mib * MIB,
+                move_reserve_bytes: 0,
                 space,
             },
             space: None,

@@ -23,12 +23,18 @@ pub(crate) const ENTRY_COMMANDS_MAX: usize = 1024;
 const ENTRY_BATCHES: u32 = 3;
 const BATCH_COMMANDS: u32 = 4;
 
-pub(crate) fn encode(batches: &[Batch], stamp: Stamp, first_stamp: bool) -> EntryBuffer {
+pub(crate) fn encode(
+    batches: &[Batch],
+    stamp: Stamp,
+    first_stamp: bool,
+    move_bytes_max: Option<u32>,
+) -> EntryBuffer {
     let entry_head = Entry {
         now_ms: stamp.now.0,
         first_stamp,
         wall_ahead_ms: stamp.wall_ahead_ms,
         clock_restore: stamp.clock_restore,
+        move_bytes_max,
         batches: Vec::new(),
     };
     let heads = batches.iter().map(batch_head).collect::<Vec<_>>();
@@ -120,13 +126,14 @@ mod tests {
             wall_ahead_ms: -3_600_000,
             clock_restore: 0,
         };
-        let buffer = encode(&submitted.collect::<Vec<_>>(), stamp, true);
+        let buffer = encode(&submitted.collect::<Vec<_>>(), stamp, true, Some(0));
         let expected = Entry {
             now_ms: 77,
             first_stamp: true,
             wall_ahead_ms: -3_600_000,
             batches,
             clock_restore: 0,
+            move_bytes_max: Some(0),
         };
         assert_eq!(Entry::decode(&buffer[..]).unwrap(), expected);
         assert_eq!(buffer.len(), expected.encoded_len());

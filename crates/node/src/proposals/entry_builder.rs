@@ -89,9 +89,10 @@ impl EntryBuilder {
         self,
         stamp: Stamp,
         first_stamp: bool,
+        move_bytes_max: Option<u32>,
     ) -> (EntryBuffer, Vec<AdmittedBatch>) {
         (
-            entry::encode(&self.batches, stamp, first_stamp),
+            entry::encode(&self.batches, stamp, first_stamp, move_bytes_max),
             self.admitted,
         )
     }

@@ -11,6 +11,7 @@ pub(crate) mod entry;
 mod entry_builder;
 pub mod leader;
 mod meta;
+mod move_allowance;
 pub(crate) mod pacer;
 mod pause;
 mod proposer;

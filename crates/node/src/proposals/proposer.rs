@@ -24,6 +24,7 @@ use tokio::time::{Instant, timeout};
 use super::batch::{Batch, CommandResponse, SubmitError, SubmittedBatch};
 use super::delays::Delays;
 use super::entry_builder::{AdmittedBatch, EntryBuilder, is_large};
+use super::move_allowance::MoveAllowance;
 use super::pacer::{Pace, Pacer};
 use super::pause::{InFlight, ProposalGate};
 use crate::metrics::NodeMetrics;
@@ -55,6 +56,7 @@ pub struct ProposerHandle {
     submissions: mpsc::Sender<Submission>,
     arrivals: Arrivals,
     pub gate: ProposalGate,
+    pub(crate) moves: MoveAllowance,
 }
 
 #[derive(Debug)]
@@ -104,6 +106,7 @@ pub(crate) struct Proposer {
     pacer: Pacer,
     metrics: Arc<NodeMetrics>,
     gate: ProposalGate,
+    moves: MoveAllowance,
     submissions: mpsc::Receiver<Submission>,
     /// Large batches that did not fit in the entry being built.
     bulk: VecDeque<Submission>,
@@ -147,9 +150,10 @@ impl Proposer {
         metrics: Arc<NodeMetrics>,
     ) -> (Proposer, ProposerHandle) {
         let (sender, submissions) = mpsc::channel(BATCHES_MAX);
-        let gate = ProposalGate::default();
+        let (gate, moves) = (ProposalGate::default(), MoveAllowance::unlimited());
         let proposer = Proposer {
             gate: gate.clone(),
+            moves: moves.clone(),
             group,
             readiness,
             load,
@@ -168,6 +172,7 @@ impl Proposer {
                 submissions,
                 arrivals,
                 gate,
+                moves,
             },
         )
     }
@@ -269,7 +274,8 @@ impl Proposer {
             clock_restore: stamp.clock_restore,
             at: stamp.now,
         };
-        let (entry, admitted) = builder.encode(stamp, self.last.may_jump_to(at));
+        let first_stamp = self.last.may_jump_to(at);
+        let (entry, admitted) = builder.encode(stamp, first_stamp, self.moves.entry_bytes_max());
         let proposed = PendingEntry {
             admitted,
             at,
@@ -346,6 +352,10 @@ impl Proposer {
             }
         };
         self.last = self.last.max(entry.at);
+        // Publishes have been admitted for their copies already.
+        let is_move = |it: &&CommandOutcome| !matches!(it.outcome.kind, Some(Kind::Published(_)));
+        let moves = outcomes.iter().filter(is_move);
+        self.moves.spend(moves.map(|it| it.moved_bytes).sum());
         let mut outcomes = outcomes.into_iter();
         for admitted in entry.admitted {
             let AdmittedBatch {
@@ -368,7 +378,7 @@ fn applied(outcome: CommandOutcome) -> CommandResponse {
         outcome,
         messages,
         messages_omitted: left_out,
-        moved,
+        moved_bytes,
         ..
     } = outcome;
     if left_out {
@@ -379,7 +389,7 @@ fn applied(outcome: CommandOutcome) -> CommandResponse {
             .kind
             .expect("every outcome returned by the shard should have its `kind` field set"),
         messages,
-        moved,
+        moved: moved_bytes > 0,
         receive: None,
     })
 }

@@ -82,6 +82,7 @@ impl Workers<'_> {
             disks: Arc::clone(&self.gateway.disks),
         };
         tasks.spawn(checkpointer.run(shutdown.clone()));
+        tasks.spawn(Arc::clone(&self.gateway.disks).pace_moves(shutdown.clone()));
     }
 
     fn spawn_repair_workers(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {

@@ -162,6 +162,7 @@ impl Bench {
             wall_ahead_ms: 0,
             batches: vec![batch],
             clock_restore: 0,
+            move_bytes_max: None,
         };
         let start = Instant::now();
         let mut overlay = Overlay::new(&self.store);

@@ -55,8 +55,8 @@ pub struct CommandOutcome {
     /// Whether `messages` was left empty because earlier commands in the batch had already filled
     /// the response. The gateway can fetch the missing messages by retrying the command.
     pub messages_omitted: bool,
-    /// Whether the command moved messages to other shards. Always `false` for a retried command.
-    pub moved: bool,
+    /// The size of the messages that the command moved or published. Always 0 for a retried command.
+    pub moved_bytes: usize,
 }
 
 impl Shard {
@@ -73,6 +73,9 @@ impl Shard {
         txn.take_entry_digest();
         self.partitions.begin_entry();
         (self.moved_bytes, self.is_replaced) = (0, false);
+        let is_paced = Feature::PacedMoves.is_enabled_at(self.feature_level());
+        let move_bytes_max = entry.move_bytes_max.filter(|_| is_paced);
+        self.move_space_bytes = move_bytes_max.map_or(usize::MAX, |bytes| bytes as usize);
         self.advance_clock(entry);
         let mut outcomes = Vec::new();
         for batch in &entry.batches {
@@ -151,7 +154,7 @@ impl Shard {
                 session: batch.session,
                 number: command.number,
                 messages_omitted: wants_bodies && !has_capacity && returns_messages(&outcome),
-                moved: self.moved_bytes > moved_bytes,
+                moved_bytes: self.moved_bytes - moved_bytes,
                 outcome,
                 messages: messages.collect(),
             });

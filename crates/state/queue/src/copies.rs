@@ -20,6 +20,7 @@ impl<T: Txn> Step<'_, T> {
         message: TransferredMessage,
     ) {
         *self.moved_bytes += message.envelope.len();
+        *self.move_space_bytes = self.move_space_bytes.saturating_sub(message.envelope.len());
         let mut row = OutboxRow {
             target: Some(target.into()),
             message: Some(message),

@@ -54,12 +54,14 @@ pub struct Shard {
     /// Total size of the message bodies that the current entry has written so far, in bytes. Only
     /// moved messages and copies of published messages are counted.
     pub(crate) moved_bytes: usize,
+    /// Number of bytes of messages that the disks allow the current entry to add to the outbox yet.
+    pub(crate) move_space_bytes: usize,
     /// Counts of the messages discarded by the current entry.
     pub(crate) discards: Discards,
     /// The queues that the expired messages in `discards` belonged to.
     pub(crate) expired: Vec<(QueueId, u64)>,
-    /// Whether the current entry has removed or replaced all partitions as part of a restore.
     pub(crate) stubs: Vec<Key>,
+    /// Whether the current entry has removed or replaced all partitions as part of a restore.
     pub(crate) is_replaced: bool,
 }
 
@@ -91,6 +93,7 @@ impl Shard {
             garbage: Garbage::default(),
             outbox: Outbox::empty(keys),
             moved_bytes: 0,
+            move_space_bytes: usize::MAX,
             discards: Discards::default(),
             expired: Vec::new(),
             stubs: Vec::new(),
@@ -219,6 +222,7 @@ impl Shard {
             next_delivery_number: &mut self.row.next_delivery_number,
             outbox: &mut self.outbox,
             moved_bytes: &mut self.moved_bytes,
+            move_space_bytes: &mut self.move_space_bytes,
             discards: &mut self.discards,
             stubs: &mut self.stubs,
             may_be_expired: false,

@@ -74,6 +74,8 @@ pub(crate) struct Step<'a, T> {
     pub(crate) outbox: &'a mut Outbox,
     /// Number of bytes of message bodies that the current entry has moved or published so far.
     pub(crate) moved_bytes: &'a mut usize,
+    /// Number of bytes of messages that the disks allow the current entry to add to the outbox yet.
+    pub(crate) move_space_bytes: &'a mut usize,
     pub(crate) discards: &'a mut Discards,
     /// See [`ShardApplyResult::stubs`](crate::ShardApplyResult::stubs).
     pub(crate) stubs: &'a mut Vec<Key>,
@@ -119,7 +121,12 @@ impl<T> Step<'_, T> {
     /// Returns `true` if the current entry is allowed to move more messages to other queues. There
     /// is a limit because moving a message means writing its body again.
     pub(crate) fn has_move_budget(&self) -> bool {
-        *self.moved_bytes < self.limits.moved_bytes_max
+        *self.moved_bytes < self.limits.moved_bytes_max && self.has_move_space()
+    }
+
+    /// Returns `true` if the disks have space for another message in the outbox.
+    pub(crate) fn has_move_space(&self) -> bool {
+        *self.move_space_bytes > 0
     }
 
     /// Returns the lowest sequence number that a new message can have.

@@ -35,6 +35,12 @@ impl Subject<'_> {
                 repair,
                 format!("status --queue {}", self.name),
             ),
+            MoveObstacle::DiskFull => (
+                "a disk that stores this queue is full".to_owned(),
+                "Consume or purge some messages, or enlarge the disks that the cluster's status \
+                 names.",
+                "status".to_owned(),
+            ),
             MoveObstacle::Unspecified => (
                 "it has met an obstacle that only a newer node can describe".to_owned(),
                 "Ask an upgraded node, or cancel the redrive.",

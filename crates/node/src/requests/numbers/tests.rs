@@ -153,6 +153,7 @@ impl Fixture {
             wall_ahead_ms: 0,
             batches: vec![batch],
             clock_restore: 0,
+            move_bytes_max: None,
         };
         if lost {
             return Vec::new();

@@ -152,6 +152,7 @@ impl DiskManager {
             is_at_risk: is_starved_by_other_files || self.log.health().out_of_space_for.is_some(),
             state_bytes: own.state_bytes,
             state_bytes_max: state_bytes_max(space, budget.reserve_bytes),
+            move_reserve_bytes: budget.move_reserve_bytes,
             ..SpaceReport::default()
         });
     }

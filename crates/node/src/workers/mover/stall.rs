@@ -5,7 +5,7 @@ use squorum_types::QueueId;
 
 use super::routes::Destination;
 
-/// What the last step of a task has found.
+/// The state in which the last step has left a task.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Situation<'a> {
     /// Whether every partition of the dead-letter queue has responded.
@@ -13,6 +13,8 @@ pub(super) struct Situation<'a> {
     /// Whether some of the task's messages are in transit.
     pub(super) has_transfers: bool,
     pub(super) is_over_quota: bool,
+    /// Whether a disk that stores the dead-letter queue has no usable space.
+    pub(super) is_disk_full: bool,
     /// A destination that could not take a message. Shards below feature level 18 report none.
     pub(super) blocked_queue: Option<QueueId>,
     pub(super) destinations: &'a [Destination],
@@ -24,6 +26,9 @@ impl<'a> Situation<'a> {
         let mut destinations = self.destinations.iter();
         if !self.is_source_available {
             return Some((MoveObstacle::SourceUnavailable, None));
+        }
+        if self.is_disk_full {
+            return Some((MoveObstacle::DiskFull, None));
         }
         if self.has_transfers {
             let unavailable = destinations.find(|it| !it.is_available);
@@ -46,7 +51,9 @@ impl<'a> Situation<'a> {
 
 #[cfg(test)]
 mod tests {
-    use MoveObstacle::{DestinationFull, DestinationUnavailable, Quota, SourceUnavailable};
+    use MoveObstacle::{
+        DestinationFull, DestinationUnavailable, DiskFull, Quota, SourceUnavailable,
+    };
 
     use super::*;
 
@@ -64,6 +71,7 @@ mod tests {
                 is_source_available: true,
                 has_transfers: false,
                 is_over_quota: false,
+                is_disk_full: false,
                 blocked_queue: None,
                 destinations: &destinations,
             };
@@ -86,6 +94,7 @@ mod tests {
             Some((DestinationUnavailable, 3))
         );
         assert_eq!(find(|it| it.is_over_quota = true), Some((Quota, 1)));
+        assert_eq!(find(|it| it.is_disk_full = true), Some((DiskFull, 0)));
         assert_eq!(
             find(|it| it.is_source_available = false),
             Some((SourceUnavailable, 0))

@@ -73,6 +73,7 @@ impl TaskStep<'_> {
             is_source_available,
             has_transfers: in_transfer > 0,
             is_over_quota: self.is_over_quota,
+            is_disk_full: self.is_disk_full(),
             blocked_queue: state.blocked_queue(),
             destinations: &destinations,
         };
@@ -81,6 +82,12 @@ impl TaskStep<'_> {
             self.report(state.moved(), end).await?;
         }
         Ok(())
+    }
+
+    fn is_disk_full(&self) -> bool {
+        let mut partitions = self.info.partitions(self.shards.initial_count());
+        let gateway = self.gateway.get();
+        gateway.is_some_and(|gateway| partitions.any(|it| !gateway.disks.has_space(it.shard)))
     }
 
     /// Tells the monitor whether the task has stalled. A task that has ended has no situation.

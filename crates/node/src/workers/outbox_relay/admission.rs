@@ -1,5 +1,6 @@
 //! Limits the deliveries of the outbox relay to what the disks and the memory can take.
 
+use prost::Message;
 use squorum_proto::queue::Transfer;
 use squorum_queue::{copy_bytes, targets_of};
 use squorum_store::Store;
@@ -18,9 +19,9 @@ impl OutboxRelay {
     /// Ends the batch where the disks of `target` would run out of space, and returns the number of
     /// bytes that the rest will store there.
     ///
-    /// A full disk still accepts the copies for deleted queues, which are discarded, and messages
-    /// from a shard on the same nodes, whose move frees as much space as it takes. Such copies
-    /// still take space in the log, so they wait while the store cannot write a checkpoint.
+    /// A full disk still accepts the copies for deleted queues, which are discarded. Messages from a
+    /// shard on the same nodes may use a part of its reserve, because their move frees as much space
+    /// as it takes. Both take space in the log, so they wait while the store cannot write a checkpoint.
     pub(super) fn admit(
         &self,
         target: ShardId,
@@ -32,12 +33,16 @@ impl OutboxRelay {
             let shares_disks = voters(target).is_subset(&voters(self.own.id));
             let is_deleted = |queue| matches!(self.meta.live_queue(QueueId(queue)), Ok(None));
             let can_checkpoint = self.store.failure().is_none();
-            let needs_no_space = |transfer: &&Transfer| {
-                let copies = targets_of(transfer).filter(|it| !is_deleted(it.queue));
-                (can_checkpoint || transfer.message.is_some())
-                    && copies.count() <= usize::from(shares_disks)
+            let fits = |transfer: &&Transfer| match targets_of(transfer)
+                .filter(|it| !is_deleted(it.queue))
+                .count()
+            {
+                0 => true,
+                1 => shares_disks && self.disks.admit_move(target, transfer.encoded_len() as u64),
+                _ => false,
             };
-            transfers.truncate(transfers.iter().take_while(needs_no_space).count());
+            let admitted = transfers.iter().take_while(|it| can_checkpoint && fits(it));
+            transfers.truncate(admitted.count());
         }
         if transfers.is_empty() {
             return Err(unavailable("the target shard is out of disk space"));

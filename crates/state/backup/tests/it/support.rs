@@ -137,6 +137,7 @@ impl Cluster {
             first_stamp: true,
             wall_ahead_ms: state.wall_ahead_ms(),
             clock_restore: state.clock_restore(),
+            move_bytes_max: None,
             batches: vec![proto::SessionBatch {
                 session: 1,
                 acknowledged_below: self.number - 1,

@@ -116,7 +116,18 @@ impl Partition {
             return Ok(Disposition::Deliver);
         }
         let wait_ms = waited_ms.clamp(RECHECK_MS_MIN, RECHECK_MS_MAX).min(left_ms);
-        self.hide_visible(step, seq, &mut delivery, now + wait_ms)?;
+        self.hide_dead_letter(step, seq, delivery, now + wait_ms)
+    }
+
+    /// Hides a dead letter that cannot be moved yet.
+    pub(super) fn hide_dead_letter<T: Txn>(
+        &mut self,
+        step: &mut Step<'_, T>,
+        seq: u64,
+        mut delivery: DeliveryRow,
+        until_ms: u64,
+    ) -> Result<Disposition, StoreError> {
+        self.hide_visible(step, seq, &mut delivery, until_ms)?;
         self.put_delivery(step, seq, &delivery);
         Ok(Disposition::Postponed)
     }

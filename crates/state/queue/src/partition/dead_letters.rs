@@ -12,13 +12,17 @@ use crate::rows::corrupt;
 use crate::step::Step;
 use crate::stored_message::MessageHead;
 
+/// Time for which a dead letter is hidden if the disks have no space to move it.
+const SPACE_WAIT_MS: u64 = 1_000;
+
 /// The action taken for a message that was selected for delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Disposition {
     Deliver,
     /// The message expired or was dead-lettered, and is no longer in the partition.
     Removed,
-    /// The message is hidden while it waits for the [confirmation](super::confirmation) of a receive.
+    /// The message is hidden while it waits for the [confirmation](super::confirmation) of a receive,
+    /// or for disk space.
     Postponed,
     /// The message should be dead-lettered, but the current entry has already moved as many bytes
     /// as it is allowed to. The command stops here, without delivering this message or any later
@@ -79,6 +83,15 @@ impl Partition {
         };
         if step.confirmed_count(delivery) < dead_letters.receives_max {
             return self.postpone(step, candidate.seq, delivery.clone());
+        }
+        if !step.has_move_space() {
+            // The later messages must stay available, because consuming them frees space.
+            return self.hide_dead_letter(
+                step,
+                candidate.seq,
+                delivery.clone(),
+                step.now.0 + SPACE_WAIT_MS,
+            );
         }
         if !step.has_move_budget() {
             return Ok(Disposition::Blocked);

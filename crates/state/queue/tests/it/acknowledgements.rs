@@ -39,6 +39,7 @@ fn apply(
             commands: commands.collect(),
         }],
         clock_restore: 0,
+        move_bytes_max: None,
     };
     let mut applied = replica.apply([(&entry, false)]);
     let outcome = applied.pop()?.0.outcomes.pop()?;

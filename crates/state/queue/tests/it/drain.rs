@@ -34,6 +34,7 @@ pub(crate) fn drain(run: &mut Run, ticks_to_sweep: usize) -> Result<(), String> 
             wall_ahead_ms: 0,
             batches: Vec::new(),
             clock_restore: 0,
+            move_bytes_max: None,
         },
         false,
     )?;
@@ -74,6 +75,7 @@ impl Drainer<'_> {
             wall_ahead_ms: 0,
             batches: vec![batch],
             clock_restore: 0,
+            move_bytes_max: None,
         };
         let mut outcomes = self.run.apply(&entry, true)?;
         outcomes
@@ -157,6 +159,7 @@ impl Drainer<'_> {
                 wall_ahead_ms: 0,
                 batches: Vec::new(),
                 clock_restore: 0,
+                move_bytes_max: None,
             },
             false,
         )?;

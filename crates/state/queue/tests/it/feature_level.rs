@@ -43,6 +43,7 @@ fn an_unsupported_feature_level_is_a_fatal_error() {
             ..proto::SessionBatch::default()
         }],
         clock_restore: 0,
+        move_bytes_max: None,
     };
     let mut overlay = Overlay::new(&scenario.replica.store);
     let applied = scenario.replica.shard.apply(&mut overlay, &entry, false);

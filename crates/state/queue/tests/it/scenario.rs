@@ -19,6 +19,8 @@ pub(crate) struct Scenario {
     pub(crate) now_ms: u64,
     /// The offset of the wall clock from `now_ms`.
     pub(crate) wall_ahead_ms: i64,
+    /// The limit that a leader whose disks are nearly full puts into each entry.
+    pub(crate) move_bytes_max: Option<u32>,
     /// The statuses that the last entry reported.
     pub(crate) statuses: Vec<(PartitionId, Option<PartitionStatus>)>,
     number: u64,
@@ -50,6 +52,7 @@ impl Scenario {
             replica: Replica::new(limits),
             now_ms: 1_700_000_000_000,
             wall_ahead_ms: 0,
+            move_bytes_max: None,
             statuses: Vec::new(),
             number: 0,
             sent: 0,
@@ -126,6 +129,7 @@ impl Scenario {
             wall_ahead_ms: self.wall_ahead_ms,
             batches: vec![batch],
             clock_restore: 0,
+            move_bytes_max: self.move_bytes_max,
         };
         let (applied, _) = self.replica.apply([(&entry, true)]).pop().unwrap();
         self.statuses = applied.statuses;

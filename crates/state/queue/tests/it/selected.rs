@@ -63,6 +63,20 @@ fn the_byte_limit_postpones_the_rest_of_a_group() {
 }
 
 #[test]
+fn a_redrive_waits_for_disk_space_from_its_feature_level_on() {
+    use ActionResult::{Done, Postponed};
+    let mut scenario = scenario(false, |_| ());
+    scenario.send(0, 4);
+    scenario.move_bytes_max = Some(1);
+    assert_eq!(results(&mut scenario, redrive(1..=2)), [Done, Done]);
+    let level = Feature::PacedMoves.level();
+    scenario.run(Operation::RaiseFeatureLevel(proto::RaiseFeatureLevel {
+        level,
+    }));
+    assert_eq!(results(&mut scenario, redrive(3..=4)), [Done, Postponed]);
+}
+
+#[test]
 fn an_expired_message_that_awaits_removal_is_not_redriven() {
     let mut scenario = scenario(false, |limits| limits.step_budget = 1);
     scenario.send(0, 5);

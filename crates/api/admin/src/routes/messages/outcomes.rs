@@ -63,7 +63,7 @@ impl From<Result<ActionResult, ServiceError>> for Explained {
             ),
             Ok(ActionResult::Postponed | ActionResult::Unspecified) => Explained::new(
                 MessageOutcome::Retry,
-                "Too many messages are waiting to be moved to other queues.",
+                "Too many messages are waiting to be moved to other queues, or a disk is full.",
             ),
             Err(error) => {
                 if let ServiceError::Internal { .. } = error {

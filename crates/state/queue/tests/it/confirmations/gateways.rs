@@ -187,6 +187,7 @@ impl Gateways {
         let entry = proto::Entry {
             now_ms: self.shard.now_ms,
             first_stamp: true,
+            move_bytes_max: self.shard.move_bytes_max,
             batches: vec![proto::SessionBatch {
                 session,
                 acknowledged_below: 0,

@@ -115,6 +115,25 @@ fn a_message_is_delivered_again_if_its_gateway_stays_silent() {
 }
 
 #[test]
+fn dead_letters_wait_for_disk_space_without_holding_up_other_messages() {
+    for (fifo, group) in [(false, "a"), (false, "tenant"), (true, "a")] {
+        let mut queue = Gateways::new(fifo, LEVEL, &[group, group, group, "b"]);
+        queue.dead_letter_after(Some(1));
+        let open = queue.receive(A, 3, 0);
+        queue.confirm(&open);
+        queue.shard.move_bytes_max = Some(0);
+        assert_eq!(queue.receive(B, 10, DAY_MS).counts().len(), 1);
+        // Each envelope has one byte.
+        for (bytes_max, dead_letters) in [(Some(0), 0), (Some(2), 2), (None, 3)] {
+            queue.shard.now_ms += TIMEOUT_MS;
+            queue.shard.move_bytes_max = bytes_max;
+            assert_eq!(queue.receive(B, 10, 0).counts(), []);
+            assert_eq!(queue.dead_letters(), dead_letters);
+        }
+    }
+}
+
+#[test]
 fn a_waiting_message_blocks_only_its_own_group() {
     let mut queue = Gateways::new(true, LEVEL, &["a", "a", "b"]);
     queue.dead_letter_after(Some(1));

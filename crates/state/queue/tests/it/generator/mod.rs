@@ -143,6 +143,7 @@ impl Generator {
             wall_ahead_ms: 0,
             batches: Vec::new(),
             clock_restore: 0,
+            move_bytes_max: None,
         };
         for _ in 0..1 + self.random.below(3) {
             let batch = self.batch();

@@ -80,6 +80,7 @@ fn entry() {
             }],
         }],
         clock_restore: 0,
+        move_bytes_max: None,
     };
     check(
         "Entry",

@@ -248,6 +248,7 @@ fn state_after(operations: Vec<Operation>) -> (usize, u64, u64) {
             wall_ahead_ms: 0,
             batches: vec![batch],
             clock_restore: 0,
+            move_bytes_max: None,
         };
         replica.apply([(&entry, false)]);
     }

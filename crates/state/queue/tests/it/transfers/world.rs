@@ -113,6 +113,7 @@ impl World {
             wall_ahead_ms: 0,
             batches: vec![batch],
             clock_restore: 0,
+            move_bytes_max: None,
         };
         let (mut applied, _) = machine.replica.apply([(&entry, true)]).pop().unwrap();
         let outcome = applied.outcomes.pop().unwrap();
