@@ -243,12 +243,14 @@ def source_and_dead_letters(node):
 def test_schedules_that_publish_more_than_fits_run_when_there_is_space(start_nodes, count):
     nodes = start_nodes(count)
     topic, queues = topic_with_queues(nodes[0], 10)
-    group, due = Group(scheduler_at(nodes[0].endpoint)), time.time() + 5
+    # All schedules must exist before the first runs, because a full disk rejects new ones.
+    group, due = Group(scheduler_at(nodes[0].endpoint)), time.time() + 30
     # Half of this disk is more than its usable space.
     run_count = SMALL_DISK_BYTES // 2 // (BODY_BYTES * len(queues))
     tags = [f"run-{number}" for number in range(run_count)]
     for tag in tags:
         group.create(tag, topic.arn, at(due), Input=body_of(tag, BODY_BYTES))
+    time.sleep(max(0, due - time.time()))
     wait_for(lambda: any(node.metric("squorum_disk_refusals") for node in nodes))
     consume_until_complete(queues, tags)
     assert_serving(nodes)
