@@ -139,7 +139,7 @@ impl Gossip {
         let mut was_alive = true;
         loop {
             let pace = schedule.next_poll().await;
-            let result = self.poll(node, pace).await;
+            let result = Box::pin(self.poll(node, pace)).await;
             if result.is_err() {
                 self.view.record_failure(node);
             }
