@@ -2,7 +2,7 @@
 //! time.
 
 use super::{OracleOptions, Rule, Violation, earliest_end_ms};
-use crate::history::{Message, QueueNumber, Received, Tag};
+use crate::history::{Interval, Message, QueueNumber, Received, Tag};
 
 pub(super) fn check(
     (queue, Tag(tag)): (QueueNumber, Tag),
@@ -46,8 +46,7 @@ pub(super) fn check(
             let end_ms = earliest_end_ms(earlier, message, later_ms);
             let other_end_ms = earliest_end_ms(later, message, earlier_ms);
             let is_early = later_ms + rules.clock_skew_ms < end_ms
-                && !(rules.discards_late_changes
-                    && is_changed_late(earlier, message, later_ms, rules));
+                && !is_changed_late(earlier, message, later.interval, rules);
             if is_early && earlier_ms + rules.clock_skew_ms < other_end_ms {
                 let text = format!(
                     "message {tag} of queue {queue} was received at {} ms and again at \
@@ -64,19 +63,24 @@ pub(super) fn check(
     violations
 }
 
-/// Returns `true` if, by `until_ms`, a delivery from a standard queue may have ended before one of its
-/// visibility changes was applied.
+/// Returns `true` if a delivery from a standard queue may have ended before one of its visibility
+/// changes was applied, so that the receive in the interval `later` could get the message.
+///
+/// That receive must have begun before the change returned, unless the change may have been discarded.
 fn is_changed_late(
     received: &Received,
     message: &Message<'_>,
-    until_ms: u64,
+    later: Interval,
     rules: &OracleOptions,
 ) -> bool {
+    let until_ms = later.ended_ms;
     let changes = message.changes.get(received.handle.as_str());
     let mut intervals = changes.into_iter().flatten().map(|it| it.interval);
     received.group.is_none()
         && intervals.any(|it| {
             let end_ms = earliest_end_ms(received, message, it.began_ms.saturating_sub(1));
-            it.began_ms <= until_ms && end_ms <= it.ended_ms.min(until_ms) + rules.clock_skew_ms
+            (later.began_ms <= it.ended_ms || rules.discards_late_changes)
+                && it.began_ms <= until_ms
+                && end_ms <= it.ended_ms.min(until_ms) + rules.clock_skew_ms
         })
 }

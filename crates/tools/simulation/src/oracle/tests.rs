@@ -249,6 +249,28 @@ fn only_an_old_feature_level_may_discard_a_late_extension() {
 }
 
 #[test]
+fn a_slow_receive_may_precede_a_late_extension() {
+    // The first delivery ends at 2,100 ms, and the second receive returns at 2,510 ms.
+    let cases: [(_, _, _, &[Rule]); 4] = [
+        (None, 2_150, 2_200, &[]),
+        (None, 2_211, 2_200, &[Rule::Early]),
+        (None, 1_900, 2_000, &[Rule::Early]),
+        (Some("a"), 2_150, 2_200, &[Rule::Early]),
+    ];
+    for (group, began_ms, changed_ms, expected) in cases {
+        let (first, mut second) = (received(1, 1, 100, group), received(1, 2, 2_500, group));
+        second.interval.began_ms = began_ms;
+        let extension = Change::VisibilityTimeout { ms: 2_000 };
+        let changes = vec![
+            changed(&first, changed_ms, extension, ChangeOutcome::Done),
+            deleted(&second, 2_600),
+        ];
+        let history = history(vec![sent(1, 0, group)], vec![first, second], changes);
+        assert_eq!(broken(&history), expected, "{group:?} {began_ms}");
+    }
+}
+
+#[test]
 fn overlapping_calls_may_execute_in_either_order() {
     // The first receive is a long poll. While it is waiting, the second receive gets the message.
     // When the visibility timeout expires, the message is delivered again, this time to the long
