@@ -16,8 +16,9 @@ use crate::signals;
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The time without progress after which the command explains what a task may be waiting for.
 const STALL: Duration = Duration::from_secs(5);
-const STALLED: &str = "No messages are moving. A redrive waits while a destination is at its \
-    max-messages or its storage quota, or is unavailable. `squorum queue show` gives the reason.";
+const STALLED: &str = "No messages are moving. A redrive waits while a disk is full, and while a \
+    destination is unavailable or at its max-messages or storage quota. `squorum queue show` gives \
+    the reason.";
 /// The number of tasks that a queue remembers.
 const TASKS_MAX: usize = 10;
 
