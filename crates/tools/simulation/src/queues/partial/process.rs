@@ -186,11 +186,16 @@ impl Transport for Function {
         _limit: BodyLimit,
     ) -> BoxFuture<'_, Result<Response<Bytes>, TransportError>> {
         let event: Value = serde_json::from_slice(request.body()).unwrap_or_default();
-        let records = event["Records"].as_array().into_iter().flatten();
-        let bodies = records.filter_map(|it| Some(Bytes::from(it["body"].as_str()?.to_owned())));
-        let arrived = &mut self.0.recorder.lock().arrived;
-        for tag in bodies.filter_map(|it| body::tag(&it)) {
-            arrived.entry(tag).or_insert_with(elapsed_ms);
+        let messages = event["Records"].as_array().into_iter().flatten();
+        let parse = |message: &Value| {
+            let tag = body::tag(&Bytes::from(message["body"].as_str()?.to_owned()))?;
+            let count = message["attributes"]["ApproximateReceiveCount"].as_str()?;
+            Some((tag, count.parse().ok()?))
+        };
+        let mut record = self.0.recorder.lock();
+        for (tag, receive_count) in messages.filter_map(parse) {
+            record.arrived.entry(tag).or_insert_with(elapsed_ms);
+            record.receive_counts.entry(tag).or_insert(receive_count);
         }
         Box::pin(std::future::ready(Ok(Response::new(Bytes::from_static(
             b"{}",

@@ -71,6 +71,8 @@ pub(super) struct Record {
     /// The time at which each message was acknowledged.
     pub(super) sent: BTreeMap<(Path, Tag), u64>,
     pub(super) arrived: BTreeMap<Tag, u64>,
+    /// The receive count with which each message first reached the function.
+    pub(super) receive_counts: BTreeMap<Tag, u64>,
     /// The leader of each term.
     pub(super) leaders: BTreeMap<(GroupId, u64), Leader>,
     /// The nodes that should ask whether they may stop.

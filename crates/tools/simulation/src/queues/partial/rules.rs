@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use super::plan::{Case, Plan};
 use super::record::{Health, Operation, Record, Request};
+use crate::history::Tag;
 use crate::oracle::{Rule, Violation};
 
 /// Time that the cluster has to adapt to a fault, and to recover from it.
@@ -140,7 +141,7 @@ impl Run<'_> {
             let due_ms = from_ms
                 .unwrap_or(0)
                 .max(*sent_ms)
-                .saturating_add(allowed_ms);
+                .saturating_add(allowed_ms + self.further_leases_ms(*tag));
             if self.record.arrived.get(tag).copied().unwrap_or(self.end_ms) > due_ms {
                 let text = format!(
                     "the {path:?} {} from {sent_ms} ms is missing at {due_ms} ms",
@@ -150,6 +151,17 @@ impl Run<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Returns the time for which killed runners have hidden a message, apart from the one lease that
+    /// `ARRIVAL_MS` covers. A rolling restart can kill each runner in turn during its batching window.
+    fn further_leases_ms(&self, tag: Tag) -> u64 {
+        match self.record.receive_counts.get(&tag) {
+            Some(count) if self.plan.case.restarts_nodes() => {
+                count.saturating_sub(2) * self.plan.push.lease_ms()
+            }
+            _ => 0,
+        }
     }
 
     fn leaders_rarely_change(&self) -> Checked {

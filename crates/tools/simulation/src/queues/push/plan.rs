@@ -12,6 +12,8 @@ use crate::queues::plan::{QueuePlan, arn_of};
 pub(super) const ENDPOINT_URL: &str = "http://simulation.invalid/endpoint";
 /// The ID that `Call::Publish` uses for the subscription of its first queue.
 pub(super) const SUBSCRIPTION_ID: SubscriptionId = SubscriptionId([1; 16]);
+/// Time for which a runner keeps a message hidden after the longest possible call.
+const LEASE_MARGIN_SECONDS: u32 = 5;
 
 /// A path on which messages travel to a function or to the endpoint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -84,6 +86,11 @@ impl PushPlan {
             concurrency: 2 + random.below(8) as u32,
             receives_max: 2 + random.below(2) as u32,
         }
+    }
+
+    /// Returns the time for which a runner's receive from a standard queue hides a message.
+    pub(in crate::queues) fn lease_ms(&self) -> u64 {
+        u64::from(self.window_seconds + self.timeout_seconds + LEASE_MARGIN_SECONDS) * 1_000
     }
 
     pub(in crate::queues) fn settings(&self) -> PushSettings {
