@@ -30,7 +30,7 @@ use crate::shards::ShardHandle;
 ///
 /// The transfer needs two commits and normally takes a few milliseconds. It takes longer if the
 /// target shard has no leader, but we do not hold up the receive for an election.
-const ARRIVAL_TIMEOUT: Duration = Duration::from_millis(200);
+pub(super) const ARRIVAL_TIMEOUT: Duration = Duration::from_millis(200);
 /// Timeout for the RPC to the leader. The leader responds within `ARRIVAL_TIMEOUT` unless it is
 /// hung.
 const RPC_TIMEOUT: Duration = Duration::from_millis(250);

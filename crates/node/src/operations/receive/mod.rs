@@ -19,6 +19,7 @@ mod partitions;
 mod registration;
 mod trust;
 mod turns;
+mod wait_budget;
 mod waiting;
 
 use std::future::pending;
@@ -35,6 +36,7 @@ use tokio::time::Instant;
 use self::encrypted::{HOLD_SECONDS, ONLY_STUBS, SKIP_TIME, is_key_error};
 pub(crate) use self::trust::ReadinessTrust;
 pub(crate) use self::turns::Turns;
+use self::wait_budget::WaitBudget;
 use crate::operations::Gateway;
 
 /// The parameters of a receive, apart from its deadline.
@@ -50,6 +52,8 @@ struct ReceiveParams {
     /// error if the queue has reached its in-flight limit.
     is_short_poll: bool,
     interrupt: Interrupt,
+    /// The time spent waiting for dead letters to reach their queue.
+    arrival_waits: WaitBudget,
 }
 
 impl ReceiveParams {
@@ -97,6 +101,7 @@ impl Gateway {
             attempt_hash: attempt_hash(queue, &request.attempt_id),
             is_short_poll: wait_seconds == 0,
             interrupt: request.interrupt,
+            arrival_waits: WaitBudget::default(),
         };
         let is_held = params.visibility_seconds(queue) == 0 && self.may_defer();
         if is_held {

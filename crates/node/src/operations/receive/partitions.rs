@@ -13,6 +13,7 @@ use squorum_types::service::{Delivery, QueueInfo, ServiceError};
 use tokio::time::{Instant, timeout_at};
 
 use super::ReceiveParams;
+use super::delivery::ARRIVAL_TIMEOUT;
 use super::encrypted::ONLY_STUBS;
 use crate::error::unavailable;
 use crate::operations::Gateway;
@@ -276,7 +277,9 @@ impl Gateway {
             readiness.record_age(partition, self.age_of(delivery));
         }
         if moved {
-            Box::pin(self.await_dead_letters(queue, partition)).await;
+            let total_max = self.time_limits().scale(ARRIVAL_TIMEOUT);
+            let wait = self.await_dead_letters(queue, partition);
+            Box::pin(params.arrival_waits.spend(total_max, wait)).await;
         }
         Ok(delivery)
     }
