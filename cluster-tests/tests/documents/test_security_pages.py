@@ -217,11 +217,12 @@ def test_tls_on_three_nodes(run, is_running):
     start = on_each_machine("systemctl start squorum")
     healthy = "until squorum status > /dev/null 2>&1; do sleep 0.2; done"
     (connect,) = tls("Connect over TLS")
+    # The first node learns that another has caught up only when it next polls that node.
+    wait = connect.replace("squorum status", healthy)
     if is_running:
         rolling = on_each_machine(restart)
-        rollout = (start, healthy, certificates, configure, rolling, connect, require, rolling)
+        rollout = (start, healthy, certificates, configure, rolling, wait, require, rolling)
     else:
-        wait = connect.replace("squorum status", healthy)
         rollout = (certificates, configure, require, start, wait)
     enable, shell, *_ = authentication("Enable authentication")
     output = run(
