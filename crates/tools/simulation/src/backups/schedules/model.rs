@@ -183,6 +183,16 @@ impl Model {
         *count.expect("the event should be listed in `COUNTED`") += events;
     }
 
+    /// Steps the wall clock. A request that is in progress may read it right after the step.
+    pub(in crate::backups) fn step_clock(&mut self, by_ms: i64) {
+        self.clock.step(by_ms);
+        let earliest_ms = self.clock.bounds_ms().start;
+        let revisions = self.lives.iter_mut().flat_map(|it| &mut it.revisions);
+        for revision in revisions.filter(|it| it.acknowledged.is_none()) {
+            revision.wall_ms.start = revision.wall_ms.start.min(earliest_ms);
+        }
+    }
+
     /// Forgets what may have happened after the backup, and returns the clock offset of the new cluster.
     pub(super) fn begin_restore(&mut self, source_ms: u64) -> u64 {
         let gap_ms = [0, MINUTE_MS, 4 * MINUTE_MS, 30 * HOUR_MS][self.random.below(4) as usize];
@@ -212,7 +222,7 @@ impl WallClock {
         }
     }
 
-    pub(in crate::backups) fn step(&mut self, by_ms: i64) {
+    fn step(&mut self, by_ms: i64) {
         self.later_ms = self.later_ms.saturating_add_signed(by_ms);
         self.later_ms_min = self.later_ms_min.min(self.later_ms);
         self.later_ms_max = self.later_ms_max.max(self.later_ms);
@@ -305,5 +315,46 @@ impl Timing {
             .sequence_ms()
             .expect("the schedule should have been read");
         at_ms.saturating_sub(first_ms).div_ceil(interval_ms)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use squorum_schedules::GroupArn;
+
+    use super::*;
+
+    #[test]
+    fn a_step_back_lowers_the_bound_only_of_a_request_in_progress() {
+        let mut model = Model::new(WallClock::new(HOUR_MS), None, 0);
+        let before_ms = model.clock.bounds_ms();
+        let revision = |acknowledged| Revision {
+            timing: Timing::RateFromCreation(None),
+            is_disabled: false,
+            origin: 0,
+            may_rewind: false,
+            wall_ms: before_ms.clone(),
+            acknowledged,
+            ended: None,
+        };
+        let group = GroupArn::parse("arn:aws:scheduler:us-east-1:000000000000:schedule-group/a");
+        let arn = group.and_then(|it| it.schedule("b"));
+        model.lives.push(Life {
+            arn: arn.expect("the names should be valid"),
+            route: ROUTES[0],
+            template: Definition::default(),
+            revisions: vec![revision(Some(1)), revision(None)],
+            readings: Vec::new(),
+            may_be_gone: false,
+            delete_began: None,
+            has_expired_token: false,
+        });
+
+        model.step_clock(-70_000);
+        model.step_clock(130_000);
+
+        let revisions = &model.lives[0].revisions;
+        assert_eq!(revisions[0].wall_ms.start, before_ms.start);
+        assert_eq!(revisions[1].wall_ms.start, before_ms.start - 70_000);
     }
 }

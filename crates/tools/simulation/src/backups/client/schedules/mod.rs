@@ -185,7 +185,7 @@ impl Scheduler {
         self.client
             .event(format_args!("stepping all clocks by {by_ms} ms"));
         let mut model = self.model();
-        model.clock.step(by_ms);
+        model.step_clock(by_ms);
         model.count(
             if by_ms > 0 {
                 "steps forward"

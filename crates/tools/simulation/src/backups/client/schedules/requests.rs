@@ -261,7 +261,6 @@ impl Scheduler {
         let revision = &mut rest[0];
         revision.acknowledged = Some(now);
         revision.wall_ms.end = clock.bounds_ms().end;
-        revision.wall_ms.start = revision.wall_ms.start.min(clock.bounds_ms().start);
         if clock.has_fallen_far && number > 0 {
             (revision.origin, revision.may_rewind) = (number, true);
         }
