@@ -24,8 +24,7 @@ from squorum_tests.programs import clients
 
 HANDLERS = clients.PROGRAMS / "lambda"
 SAM_CLI_VERSION = "1.170.0"
-# This is the last major version that supports Node.js 20.
-NODE_CLIENT_VERSION = "3.3.0"
+NODE_CLIENT_VERSION = "4.0.2"
 WAIT_SECONDS_MAX = 90.0
 INSTALL_SECONDS_MAX = 1500.0
 INVOCATION = re.compile(
@@ -51,7 +50,8 @@ def node_js() -> list[str]:
     """Installing the runtime interface client compiles libcurl, which needs CMake and autotools."""
     package = f"aws-lambda-ric@{NODE_CLIENT_VERSION}"
     directory = installed(package, ["npm", "install", "--prefix", ".", package])
-    return ["node", str(directory / "node_modules/aws-lambda-ric/bin/index.mjs"), "index.handler"]
+    program = directory / "node_modules/aws-lambda-ric/index.mjs"
+    return ["env", "_HANDLER=index.handler", "node", str(program)]
 
 
 def rust() -> list[str]:
