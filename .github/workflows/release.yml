@@ -45,8 +45,6 @@ jobs:
 
       - name: Build the packages
         run: |
-          LLVM_PROFDATA=$(rustc --print sysroot)/lib/rustlib/$(rustc --print host-tuple)/bin/llvm-profdata
-          export LLVM_PROFDATA
           make package
           mv dist/aarch64/* dist/
           rmdir dist/aarch64

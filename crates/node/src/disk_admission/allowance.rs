@@ -203,7 +203,7 @@ impl Allowance {
 /// Replaces the value of `bytes` with the result of `take`. Returns `false` if there is no result.
 fn update(bytes: &AtomicU64, take: impl FnMut(u64) -> Option<u64>) -> bool {
     bytes
-        .fetch_update(Ordering::Relaxed, Ordering::Relaxed, take)
+        .try_update(Ordering::Relaxed, Ordering::Relaxed, take)
         .is_ok()
 }
 

@@ -32,8 +32,8 @@ impl MoveAllowance {
     /// Adds the share of one interval.
     pub(crate) fn refill(&self, share_bytes: u64) {
         let bytes_max = 0_i64.saturating_add_unsigned(share_bytes.saturating_mul(SAVED_SHARES));
-        let refill = |left: i64| Some(left.saturating_add_unsigned(share_bytes).min(bytes_max));
-        let _ = (self.left_bytes).fetch_update(Ordering::Relaxed, Ordering::Relaxed, refill);
+        let refill = |left: i64| left.saturating_add_unsigned(share_bytes).min(bytes_max);
+        (self.left_bytes).update(Ordering::Relaxed, Ordering::Relaxed, refill);
     }
 
     pub(super) fn spend(&self, bytes: usize) {

@@ -33,7 +33,7 @@ impl Starting {
         let is_restart = record.is_some();
         let damage = Arc::new(Damage::open(&parts.store, options.lacks_bodies)?);
         let seeds = Seeds::new(&options.seeds);
-        let address = Some(options.advertise.clone()).filter(|_| !options.seeds.is_empty());
+        let address = (!options.seeds.is_empty()).then(|| options.advertise.clone());
         let introducer = Introducer::new(introduction(&options, address.clone(), record));
 
         let (stop, shutdown) = watch::channel(false);

@@ -118,8 +118,8 @@ pub(crate) fn open(path: &Path) -> io::Result<File> {
 /// middle of a write.
 fn ends_with_partial_line(file: &File) -> bool {
     let length = file.metadata().map_or(0, |metadata| metadata.len());
-    let mut last = [b'\n'];
-    length > 0 && file.read_exact_at(&mut last, length - 1).is_ok() && last != [b'\n']
+    let mut last = [0];
+    length > 0 && file.read_exact_at(&mut last, length - 1).is_ok() && last != *b"\n"
 }
 
 /// Removes a partial line of `bytes` bytes from the end of a regular file. Does nothing for a pipe.

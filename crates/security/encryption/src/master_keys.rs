@@ -224,7 +224,7 @@ fn parse_line<'a>((id, key): (&'a str, &str)) -> Option<(&'a str, Key)> {
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
     let is_id = (1..=ID_CHARACTERS_MAX).contains(&id.len()) && id.bytes().all(is_allowed);
     let key = Zeroizing::new(STANDARD.decode(key.trim()).ok()?);
-    Some((id, Key::from_slice(&key)?)).filter(|_| is_id)
+    is_id.then_some((id, Key::from_slice(&key)?))
 }
 
 impl std::fmt::Debug for MasterKeys {

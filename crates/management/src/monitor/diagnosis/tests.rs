@@ -47,8 +47,7 @@ impl Queue {
             },
             ..squorum_node::testing::queue(1, "jobs")
         });
-        let oldest_age =
-            Some(Duration::from_secs(oldest_seconds)).filter(|_| visible + in_flight > 0);
+        let oldest_age = (visible + in_flight > 0).then(|| Duration::from_secs(oldest_seconds));
         Queue {
             entry: Entry {
                 queue,

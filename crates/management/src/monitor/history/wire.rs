@@ -86,8 +86,8 @@ impl Series {
     }
 
     pub(in crate::monitor) fn from_proto(series: &RecordedSeries) -> Series {
-        let mut values = series.values.chunks_exact(VALUES);
-        let mut next = || Some(Sample::from_values(values.next()?.try_into().ok()?));
+        let mut values = series.values.as_chunks::<VALUES>().0.iter();
+        let mut next = || values.next().copied().map(Sample::from_values);
         let samples = series.is_recorded.iter().take(SLOTS);
         Series {
             start: Timestamp(series.start_ms),

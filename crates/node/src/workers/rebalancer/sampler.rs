@@ -43,7 +43,7 @@ impl LoadSampler {
     async fn sample(&self) {
         super::wait_for_placement(self.membership.clone()).await;
         let mut sampled_at = Instant::now();
-        for round in 0_u64.. {
+        for round in 0..=u64::MAX {
             let elapsed = std::mem::replace(&mut sampled_at, Instant::now()).elapsed();
             for replica in self.shards.replicas() {
                 let known = replica

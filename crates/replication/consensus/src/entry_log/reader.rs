@@ -87,7 +87,7 @@ impl LogReader {
             // The entries that are applied at startup were not prefetched.
             let release = |waiting: usize| waiting.checked_sub(command.len());
             let waiting = &self.view.prefetched_bytes;
-            let _ = waiting.fetch_update(Ordering::Relaxed, Ordering::Relaxed, release);
+            let _ = waiting.try_update(Ordering::Relaxed, Ordering::Relaxed, release);
             return Ok(());
         }
         let id = entry.log_id;

@@ -73,7 +73,10 @@ impl ProxySettings {
         if is_local(server.name()) || self.is_exception(&uri, server.port) {
             return Ok(None);
         }
-        let found = Matcher::builder().all(url.trim()).build().intercept(&uri);
+        let found = Matcher::builder()
+            .all(url.trim())
+            .build_lossy()
+            .intercept(&uri);
         let found = found.ok_or(InvalidProxy(name))?;
         let address = Address::parse(&found.uri().to_string(), default_port);
         Ok(Some(Proxy {
@@ -95,7 +98,7 @@ impl ProxySettings {
         });
         let exceptions = Vec::from_iter(entries).join(",");
         let matcher = Matcher::builder().all("http://proxy").no(exceptions);
-        matcher.build().intercept(uri).is_none()
+        matcher.build_lossy().intercept(uri).is_none()
     }
 }
 

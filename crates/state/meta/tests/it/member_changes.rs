@@ -37,7 +37,7 @@ fn only_the_first_command_that_was_checked_against_a_version_is_applied() {
             fixture.run_guarded(first.clone(), before.version);
             let after = membership(&fixture);
             assert_ne!(after.members, before.members);
-            let outcome = fixture.run_guarded(second.clone(), before.version);
+            let outcome = fixture.run_guarded(second, before.version);
             assert_eq!(outcome, Outcome::Rejected(MetaRejection::MembershipChanged));
             assert_eq!(membership(&fixture), after);
         }

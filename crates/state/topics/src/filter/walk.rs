@@ -130,12 +130,11 @@ impl<'a> Walk<'a> {
             position.offset + key.len() + 1,
         );
         let ended = 0;
-        let mut below = Some(PathPosition {
+        let mut below = (open != 0).then_some(PathPosition {
             open,
             offset,
             ended,
-        })
-        .filter(|_| open != 0)?;
+        })?;
         below.ended = self.select(below, <[u8]>::is_empty);
         Some(below)
     }

@@ -285,14 +285,10 @@ fn appended(path: &Path) -> File {
 fn read_acknowledged(directory: &Path) -> (Numbers, u64) {
     let flushed = std::fs::read(directory.join("flushed")).unwrap_or_default();
     let replaced = std::fs::read(directory.join("replaced")).unwrap_or_default();
+    let (flushed, _) = flushed.as_chunks::<{ THREADS * 8 }>();
+    let (replaced, _) = replaced.as_chunks();
     (
-        flushed
-            .chunks_exact(THREADS * 8)
-            .next_back()
-            .map_or([0; THREADS], decode),
-        replaced
-            .chunks_exact(8)
-            .next_back()
-            .map_or(0, |last| u64::from_be_bytes(last.try_into().unwrap())),
+        flushed.last().map_or([0; THREADS], |last| decode(last)),
+        replaced.last().copied().map_or(0, u64::from_be_bytes),
     )
 }

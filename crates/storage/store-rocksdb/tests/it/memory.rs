@@ -22,9 +22,8 @@ fn memory_stays_within_the_budget() {
         let mut batch = WriteBatch::new();
         for row in 0..100_u64 {
             let mut value = vec![0; 1_024];
-            value.chunks_exact_mut(8).for_each(|chunk| {
-                chunk.copy_from_slice(&random.next_u64().to_le_bytes());
-            });
+            let (words, _) = value.as_chunks_mut();
+            words.fill_with(|| random.next_u64().to_le_bytes());
             batch.put((batch_number * 100 + row).to_be_bytes().to_vec(), value);
         }
         store.commit(batch).unwrap();

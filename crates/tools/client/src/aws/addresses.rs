@@ -12,7 +12,8 @@ const AWS_DOMAINS: [&str; 3] = ["amazonaws.com", "amazonaws.com.cn", "api.aws"];
 /// Returns the region and the domain of a host such as `sqs.eu-west-1.amazonaws.com`.
 pub fn aws_region(sqs: &Address) -> Option<(Region, &str)> {
     let (region, domain) = sqs.host.strip_prefix("sqs.")?.split_once('.')?;
-    Some((Region::parse(region)?, domain)).filter(|_| AWS_DOMAINS.contains(&domain))
+    let region = Region::parse(region)?;
+    AWS_DOMAINS.contains(&domain).then_some((region, domain))
 }
 
 pub(super) fn of_service(sqs: &Address, service: &str) -> Address {

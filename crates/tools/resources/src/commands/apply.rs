@@ -97,7 +97,8 @@ impl Arguments {
                 .map(|it| json!({"file": file, "line": it.line, "message": it.message}))
                 .collect();
         }
-        match self.output {
+        // The command fails whether or not the report can be printed.
+        let _ = match self.output {
             Output::Text => print(&applied.iter().map(describe).collect::<String>()),
             Output::Json => print(&format!("{report:#}")),
         };

@@ -131,7 +131,7 @@ fn an_empty_node_requests_to_join_an_existing_cluster() {
         let member = with_record(2, record(&[1, 2, 3], stage));
         let round = replies([
             Err("connection refused"),
-            Ok(member.clone()),
+            Ok(member),
             Err("connection refused"),
         ]);
         let (address, cluster) = ("b:9326".to_owned(), NEW);

@@ -106,7 +106,7 @@ async fn pass_jobs(mut client: Client) {
 /// Receives messages and keeps them hidden. The visibility timeout is extended in a second call, so
 /// that the client knows a handle of every message that stays hidden.
 async fn hold(mut client: Client) {
-    for number in 0_u64.. {
+    for number in 0..=u64::MAX {
         client.pause(400).await;
         let queue = client.pick(&[HELD, HELD_FIFO]);
         let message = client.message(&[queue], None, &format!("held-{number}"));
