@@ -12,17 +12,22 @@ from squorum_tests.nodes.node import Node
 
 DEADLINE_SECONDS = 180
 # Each part is a function with all that it calls. The parts run on different threads.
+# In these patterns, `*` stands for type names.
 PARTS = {
-    "request": "squorum_http::connection::poll_requests",
-    "apply": "state_machine::job::Worker>::work",
+    "request": "squorum_http::connection::poll_requests::<*",
+    "apply": "*state_machine::job::Worker>::work",
 }
+# jemalloc trims each thread's cache at most once per 10 ms, so a slow machine does it more often per
+# request. This setting postpones the trimming until a thread has allocated 1 TiB.
+NO_CACHE_TRIMMING = f"MALLOC_CONF=tcache_gc_incr_bytes:{2**40}"
 
 
 def start(node: Node) -> None:
     node.under = (
+        *("env", NO_CACHE_TRIMMING),
         *("valgrind", "--quiet", "--tool=callgrind", "--separate-threads=yes"),
         *("--compress-strings=no", "--callgrind-out-file=callgrind"),
-        *(f"--toggle-collect=*{function}" for function in PARTS.values()),
+        *(f"--toggle-collect={function}" for function in PARTS.values()),
     )
     node.start(DEADLINE_SECONDS)
 
@@ -36,6 +41,6 @@ def take_counts(node: Node) -> Counter[str]:
         text = thread.read_text()
         thread.unlink()
         for part, function in PARTS.items():
-            if function in text:
+            if function.strip("*") in text:
                 counts[part] += sum(map(int, re.findall(r"^totals: (\d+)", text, re.MULTILINE)))
     return counts
