@@ -5,21 +5,22 @@ use thiserror::Error;
 #[error("{0}")]
 pub struct PolicyError(pub String);
 
-/// The ways in which a policy document can be invalid.
+/// The ways in which a policy document can be invalid. Where AWS's message is vague, the variant also
+/// holds the cause.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub(crate) enum Malformed {
     #[error("This policy contains invalid Json")]
-    Json,
+    Json(String),
     #[error(
         "1 validation error detected: Value at 'policyDocument' failed to satisfy constraint: Member must have length less than or equal to 131072"
     )]
     TooLong,
     /// An element is missing, duplicated, unknown or of the wrong type.
     #[error("Syntax errors in policy.")]
-    Syntax,
+    Syntax(String),
     /// An element has an invalid value, such as a malformed date, or `allow` instead of `Allow`.
     #[error("The policy failed legacy parsing")]
-    Legacy,
+    Legacy(String),
     #[error("Statement IDs (SID) in a single policy must be unique.")]
     DuplicateSid,
     #[error(
@@ -52,6 +53,21 @@ pub(crate) enum Malformed {
     ResourceInTrustPolicy(&'static str),
     #[error("AssumeRole policy may only specify STS AssumeRole actions.")]
     TrustAction,
+}
+
+impl Malformed {
+    pub(crate) fn syntax(cause: impl Into<String>) -> Malformed {
+        Malformed::Syntax(cause.into())
+    }
+
+    pub(crate) fn cause(self) -> String {
+        match self {
+            Malformed::Json(cause) => format!("invalid JSON: {cause}"),
+            Malformed::Syntax(cause) | Malformed::Legacy(cause) => cause,
+            Malformed::TooLong => "the document is longer than 131072 bytes".to_owned(),
+            other => other.to_string(),
+        }
+    }
 }
 
 impl From<Malformed> for PolicyError {

@@ -139,8 +139,9 @@ impl Expected {
 }
 
 fn all<T>(values: &[&str], parse: impl Fn(&str) -> Option<T>) -> Result<Vec<T>, Malformed> {
-    let values = values.iter().map(|value| parse(value));
-    values.collect::<Option<_>>().ok_or(Malformed::Legacy)
+    let invalid = |it| Malformed::Legacy(format!("{it:?} is not valid for its condition operator"));
+    let values = values.iter().map(|it| parse(it).ok_or_else(|| invalid(it)));
+    values.collect()
 }
 
 fn parse_bool(text: &str) -> Option<bool> {

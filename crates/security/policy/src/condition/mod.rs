@@ -34,7 +34,8 @@ impl Condition {
     pub(crate) fn parse_all(json: &Json, has_variables: bool) -> Result<Vec<Condition>, Malformed> {
         let mut conditions = Vec::new();
         for (name, keys) in json.fields()?.iter() {
-            let operator = Operator::parse(name).ok_or(Malformed::Syntax)?;
+            let operator = Operator::parse(name)
+                .ok_or_else(|| Malformed::Syntax(format!("unknown condition operator {name:?}")))?;
             for (key, values) in keys.fields()?.iter() {
                 conditions.push(Condition {
                     key: Key::parse(key),

@@ -8,10 +8,12 @@ pub(crate) struct ObjectFields<'a>(pub(super) &'a [(String, Json)]);
 impl<'a> ObjectFields<'a> {
     /// Returns the fields unchanged, or an error if any field is not listed in `names`.
     pub(crate) fn only(self, names: &[&str]) -> Result<ObjectFields<'a>, Malformed> {
-        let mut fields = self.iter();
-        match fields.all(|(name, _)| names.contains(&name)) {
-            true => Ok(self),
-            false => Err(Malformed::Syntax),
+        match self.iter().find(|(name, _)| !names.contains(name)) {
+            None => Ok(self),
+            Some((name, _)) => Err(Malformed::Syntax(format!(
+                "unknown element {name:?}; the elements are {}",
+                names.join(", ")
+            ))),
         }
     }
 

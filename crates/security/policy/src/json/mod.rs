@@ -35,10 +35,12 @@ impl Json {
         let mut reader = serde_json::Deserializer::from_str(text);
         let json = Depth(DEPTH_MAX).deserialize(&mut reader);
         let json = json.map_err(|error| match error.is_data() {
-            true => Malformed::Syntax,
-            false => Malformed::Json,
+            true => Malformed::Syntax(error.to_string()),
+            false => Malformed::Json(error.to_string()),
         })?;
-        reader.end().map_err(|_| Malformed::Json)?;
+        reader
+            .end()
+            .map_err(|error| Malformed::Json(error.to_string()))?;
         Ok(json)
     }
 
@@ -48,19 +50,30 @@ impl Json {
     /// are treated as duplicates, because the author's intent would be ambiguous.
     pub(crate) fn fields(&self) -> Result<ObjectFields<'_>, Malformed> {
         let Json::Object(fields) = self else {
-            return Err(Malformed::Syntax);
+            return Err(self.unexpected("an object"));
         };
-        let names = fields.iter().map(|(name, _)| name.to_lowercase());
-        match names.collect::<BTreeSet<_>>().len() == fields.len() {
-            true => Ok(ObjectFields(fields)),
-            false => Err(Malformed::Syntax),
+        let mut names = BTreeSet::new();
+        match fields.iter().find(|it| !names.insert(it.0.to_lowercase())) {
+            None => Ok(ObjectFields(fields)),
+            Some((name, _)) => Err(Malformed::Syntax(format!("{name:?} appears twice"))),
         }
+    }
+
+    fn unexpected(&self, expected: &str) -> Malformed {
+        let found = match self {
+            Json::Null => "null",
+            Json::Literal(text) => text,
+            Json::Text(text) => &format!("{text:?}"),
+            Json::List(_) => "a list",
+            Json::Object(_) => "an object",
+        };
+        Malformed::Syntax(format!("expected {expected}, but found {found}"))
     }
 
     pub(crate) fn text(&self) -> Result<&str, Malformed> {
         match self {
             Json::Text(text) => Ok(text),
-            _ => Err(Malformed::Syntax),
+            _ => Err(self.unexpected("a string")),
         }
     }
 
@@ -82,7 +95,7 @@ impl Json {
         let values = self.one_or_more().iter();
         let values = values.map(|value| match value {
             Json::Text(text) | Json::Literal(text) => Ok(&**text),
-            _ => Err(Malformed::Syntax),
+            _ => Err(value.unexpected("a string, a number or a Boolean")),
         });
         values.collect()
     }

@@ -33,7 +33,9 @@ impl AppliesTo {
             // ignoring it would expose queues that were protected in earlier versions of Squorum.
             (PolicyKind::Resource, (None, None)) => Ok(AppliesTo::EveryoneExceptRoot),
             (_, (None, None)) => Err(Malformed::NoPrincipal),
-            (_, (Some(_), Some(_))) => Err(Malformed::Syntax),
+            (_, (Some(_), Some(_))) => {
+                Err(Malformed::syntax("both Principal and NotPrincipal are set"))
+            }
         }
     }
 

@@ -52,6 +52,23 @@ impl Policy {
         Ok(Policy::read(&Json::parse(text)?, kind)?)
     }
 
+    /// Validates like [`parse`](Self::parse), but returns the cause instead of AWS's message.
+    pub fn check(text: &str, kind: PolicyKind) -> Result<(), String> {
+        let json = Json::parse(text).map_err(Malformed::cause)?;
+        let Err(error) = Policy::read(&json, kind) else {
+            return Ok(());
+        };
+        let statements = json.fields().ok().and_then(|it| it.get("Statement"));
+        let mut statements = statements.into_iter().flat_map(Json::one_or_more);
+        let fails = |json, it| Statement::parse(json, kind, it).is_err_and(|it| it == error);
+        Err(
+            match statements.position(|it| fails(it, true) || fails(it, false)) {
+                Some(index) => format!("statement {}: {}", index + 1, error.cause()),
+                None => error.cause(),
+            },
+        )
+    }
+
     fn read(json: &Json, kind: PolicyKind) -> Result<Policy, Malformed> {
         let fields = json.fields()?.only(&ELEMENTS)?;
         fields.get("Id").map(Json::text).transpose()?;
@@ -62,7 +79,7 @@ impl Policy {
             .unwrap_or_default();
         if kind != PolicyKind::Resource {
             if statements.is_empty() {
-                return Err(Malformed::Syntax);
+                return Err(Malformed::syntax("Statement is missing or empty"));
             }
             check_sids(statements)?;
         }
@@ -102,7 +119,9 @@ fn read_version(fields: ObjectFields<'_>) -> Result<bool, Malformed> {
     match fields.get("Version").map(Json::text).transpose()? {
         None | Some("2008-10-17") => Ok(false),
         Some("2012-10-17") => Ok(true),
-        Some(_) => Err(Malformed::Syntax),
+        Some(other) => Err(Malformed::Syntax(format!(
+            "Version must be 2012-10-17 or 2008-10-17, but is {other:?}"
+        ))),
     }
 }
 

@@ -23,7 +23,11 @@ impl<'a> PatternList<&'a str> {
         negated: &str,
     ) -> Result<Option<PatternList<&'a str>>, Malformed> {
         let (json, is_negated) = match (fields.get(plain), fields.get(negated)) {
-            (Some(_), Some(_)) => return Err(Malformed::Syntax),
+            (Some(_), Some(_)) => {
+                return Err(Malformed::Syntax(format!(
+                    "both {plain} and {negated} are set"
+                )));
+            }
             (Some(json), None) => (json, false),
             (None, Some(json)) => (json, true),
             (None, None) => return Ok(None),

@@ -33,10 +33,10 @@ impl Principals {
         let mut principals = Principals::default();
         if let Json::Text(text) = json {
             principals.everyone = &**text == "*";
-            return principals
-                .everyone
-                .then_some(principals)
-                .ok_or(Malformed::Syntax);
+            let cause =
+                || format!(r#"Principal must be "*" or an object such as {{"AWS": {text:?}}}"#);
+            let everyone = principals.everyone.then_some(principals);
+            return everyone.ok_or_else(|| Malformed::Syntax(cause()));
         }
         for (kind, names) in json.fields()?.iter() {
             for name in names.texts()? {
@@ -55,7 +55,11 @@ impl Principals {
                     "Federated" => principals.providers.push(name.to_owned()),
                     // Squorum has no principals of this type, so they never match.
                     "CanonicalUser" => {}
-                    _ => return Err(Malformed::Syntax),
+                    _ => {
+                        return Err(Malformed::Syntax(format!(
+                            "unknown principal type {kind:?}"
+                        )));
+                    }
                 }
             }
         }

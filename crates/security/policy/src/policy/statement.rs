@@ -41,7 +41,8 @@ impl Statement {
         has_variables: bool,
     ) -> Result<Statement, Malformed> {
         let fields = json.fields()?.only(&ELEMENTS)?;
-        let effect = parse_effect(fields.get("Effect").ok_or(Malformed::Syntax)?, kind)?;
+        let missing = || Malformed::syntax("Effect is missing");
+        let effect = parse_effect(fields.get("Effect").ok_or_else(missing)?, kind)?;
         let actions = PatternList::parse(fields, "Action", "NotAction")?;
         let resources = PatternList::parse(fields, "Resource", "NotResource")?;
         let conditions = match fields.get("Condition") {
@@ -143,8 +144,9 @@ fn parse_effect(json: &Json, kind: PolicyKind) -> Result<Effect, Malformed> {
     let effects = [("Allow", Effect::Allow), ("Deny", Effect::Deny)];
     let mut effects = effects.into_iter();
     let found = effects.find(|(name, _)| name.eq_ignore_ascii_case(text));
-    match found.ok_or(Malformed::Syntax)? {
+    let cause = || format!("Effect must be Allow or Deny, but is {text:?}");
+    match found.ok_or_else(|| Malformed::Syntax(cause()))? {
         (name, effect) if name == text || kind == PolicyKind::Resource => Ok(effect),
-        _ => Err(Malformed::Legacy),
+        _ => Err(Malformed::Legacy(cause())),
     }
 }
