@@ -26,7 +26,13 @@ pub struct Cause {
     pub text: String,
 }
 
-/// Returns the part of `text` that a cause can hold.
-pub fn truncate(text: &str) -> &str {
+/// Returns the part of `text` that a cause can hold. This is its start, except in a Python traceback,
+/// which ends with the exception and therefore loses its outermost frames.
+pub fn truncate(mut text: &str) -> &str {
+    while text.len() > TEXT_BYTES_MAX
+        && let Some(frame) = text.find("\n  File \"")
+    {
+        text = &text[frame + 1..];
+    }
     &text[..text.floor_char_boundary(TEXT_BYTES_MAX)]
 }

@@ -120,6 +120,9 @@ pub enum Feature {
     UnusedShards,
     /// An entry can limit the size of the messages that it moves to other queues.
     PacedMoves,
+    /// The copies of a published message can have a delivery time. An older shard would store such a
+    /// copy without its subscription.
+    ScheduledPublications,
 }
 
 impl Feature {
@@ -166,6 +169,7 @@ impl Feature {
             | Feature::AlphanumericHandles
             | Feature::MoveOvertaking
             | Feature::PacedMoves
+            | Feature::ScheduledPublications
             | Feature::ConfirmedReceives => 18,
         }
     }

@@ -26,6 +26,7 @@ mod log_clock;
 pub mod measure;
 mod message;
 pub mod message_attributes;
+pub mod names;
 pub mod parse_cost;
 mod permission;
 pub mod printable;

@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use squorum_proto::gateway::ReplicaTopic;
 use squorum_types::QueueId;
+use squorum_types::names::PROCESSING_TIME_TAG;
 use squorum_types::service::ServiceError;
 
-use super::diagnosis::{PROCESSING_TIME_TAG, WAIT_MAX};
+use super::diagnosis::WAIT_MAX;
 use super::survey::Survey;
 use super::{StuckMessage, wire};
 use squorum_node::operations::Gateway;

@@ -47,7 +47,6 @@ use tokio::sync::OwnedMutexGuard;
 use tokio::time::Instant;
 
 use self::collector::Collector;
-pub use self::diagnosis::PROCESSING_TIME_TAG;
 use self::history::History;
 pub use self::history::{Sample, Series};
 pub use self::messages::Backlogs;

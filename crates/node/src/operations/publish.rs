@@ -11,11 +11,13 @@ use bytes::Bytes;
 use prost::Message;
 use squorum_meta::QueueKey;
 use squorum_proto::queue as proto;
+use squorum_proto::queue::DirectSend;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_topics::{Publication, Publish, Recipient, SubscriptionArn, Topics, notification};
+use squorum_types::names::DELIVER_AT;
 use squorum_types::service::{Authorized, QueueInfo, SentMessage, ServiceError};
-use squorum_types::{Caller, Feature, Partition, QueueArn, ShardId, tenant_of};
+use squorum_types::{Caller, Feature, Partition, QueueArn, ShardId, Timestamp, tenant_of};
 use tokio::time::timeout;
 
 use super::send::reported_id;
@@ -276,8 +278,32 @@ impl Gateway {
             is_raw: recipient.is_raw,
             id: Bytes::copy_from_slice(&recipient.subscription.message_id_for(*id).0),
             deduplication_hash: hash,
-            direct: None,
+            direct: match publication.deliver_at {
+                Some(at) if recipient.cause.is_none() => Some(self.scheduled_copy(queue, at)?),
+                _ => None,
+            },
         })
+    }
+
+    /// Checks that `queue` can keep a copy until its delivery time `at`.
+    fn scheduled_copy(&self, queue: &QueueInfo, at: Timestamp) -> Result<DirectSend, ServiceError> {
+        let seconds = queue.attributes.message_retention_seconds;
+        let reason = if !self.groups.shards.all_have(Feature::ScheduledPublications) {
+            format!(
+                "{DELIVER_AT} is not available for topics until `squorum upgrade finish` has run"
+            )
+        } else if at >= self.groups.meta.wall().plus_ms(u64::from(seconds) * 1000) {
+            let name = &queue.name;
+            format!(
+                "{DELIVER_AT} is too late, because the subscribed queue {name} keeps messages for {seconds} seconds"
+            )
+        } else {
+            return Ok(DirectSend {
+                delay_ms: 0,
+                deliver_at_ms: at.0.max(1),
+            });
+        };
+        Err(ServiceError::Unsupported { reason })
     }
 }
 

@@ -66,6 +66,7 @@ impl SubscriptionConsumer {
                 deduplication_id: String::new(),
                 trace_header: message.trace_header.clone(),
                 deduplication_hash: None,
+                deliver_at: None,
                 recipients: vec![recipient],
             }],
         };

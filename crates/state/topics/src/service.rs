@@ -5,7 +5,7 @@ use bytes::Bytes;
 use squorum_proto::topic::Notification;
 use squorum_types::cause::Cause;
 use squorum_types::service::{Authorized, QueueInfo, SentMessage, ServiceError};
-use squorum_types::{Caller, DeduplicationHash, MessageId, QueueArn, ShardId};
+use squorum_types::{Caller, DeduplicationHash, MessageId, QueueArn, ShardId, Timestamp};
 
 use crate::{SubscriptionArn, SubscriptionId};
 
@@ -84,6 +84,8 @@ pub struct Publication {
     /// The hash that identifies duplicates in a FIFO topic. The node applies the topic's
     /// deduplication key to the hash before storing it.
     pub deduplication_hash: Option<DeduplicationHash>,
+    /// The time at which the copies become visible. It does not apply to dead letters.
+    pub deliver_at: Option<Timestamp>,
     pub recipients: Vec<Recipient>,
 }
 

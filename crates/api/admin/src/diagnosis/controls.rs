@@ -6,7 +6,7 @@ use squorum_admin_api::problems::{Diagnosis, ProblemSeverity};
 use squorum_functions::FunctionArn;
 use squorum_types::controls::{Control, UNTIL_RESUMED};
 
-use super::queues::Subject;
+use super::queues::{POLL_ADVICE, Subject};
 use super::text::{count, duration};
 
 impl Subject<'_> {
@@ -66,8 +66,10 @@ impl Subject<'_> {
             self.backlog(),
             Vec::from_iter(limits).join(" and ")
         );
-        let next_step = "If the backlog is not intended, raise the limit with `squorum queue set`.";
-        self.warning("limited", cause, next_step, None)
+        let mut next_step =
+            "If the backlog is not intended, raise the limit with `squorum queue set`.".to_owned();
+        next_step.extend(controls.limits.rate.map(|_| format!(" {POLL_ADVICE}")));
+        self.warning("limited", cause, &next_step, None)
     }
 
     pub(super) fn retries_outlast_retention(&self, total: Duration) -> Diagnosis {

@@ -4,12 +4,16 @@ use std::time::Duration;
 
 use squorum_admin_api::problems::{Diagnosis, Problem as Kind};
 use squorum_management::QueueOverview;
-use squorum_management::monitor::{self, Expiry, PROCESSING_TIME_TAG, Problem, StuckMessage};
+use squorum_management::monitor::{self, Expiry, Problem, StuckMessage};
 use squorum_types::Timestamp;
+use squorum_types::controls::Control;
+use squorum_types::names::PROCESSING_TIME_TAG;
 
 use super::text::{argument, count, duration};
 use super::{new, of_job};
 
+pub(super) const POLL_ADVICE: &str = "If consumers sleep after an empty receive, use long polling \
+    (ReceiveMessageWaitTimeSeconds) instead, or add burst=N to max-rate.";
 const REDRIVE_ADVICE: &str = "Fix the causes that `squorum queue causes` lists for this queue. Then redrive the dead letters.";
 
 /// Returns the closest kind that released clients know. An expiry risk is reported as expiring
@@ -248,7 +252,13 @@ impl Subject<'_> {
         let cause = format!(
             "{waiting} In the last minute, producers sent {sent} and consumers deleted {deleted}."
         );
-        self.diagnosis(cause, "Add consumers, or check why they are slow.", None)
+        let next_step = match self.queue.queue.controls.text(Control::MaxRate) {
+            Some(rate) => &format!(
+                "Consumers use less than max-rate {rate}. {POLL_ADVICE} Otherwise, check why they are slow."
+            ),
+            None => "Add consumers, or check why they are slow.",
+        };
+        self.diagnosis(cause, next_step, None)
     }
 
     fn dead_letters(&self, held: u64) -> Diagnosis {

@@ -8,8 +8,10 @@ use squorum_pipeline::Backend;
 use squorum_pipeline::Call;
 use squorum_types::Caller;
 use squorum_types::cause::{ERROR_HEADER, truncate};
+use squorum_types::names::is_misspelling;
 use squorum_types::service::{Authorized, QueueInfo};
 
+use super::error::ApiError;
 use super::message_attributes::trace_header_of;
 
 /// A queue that the caller has been authorized to perform the requested action on.
@@ -32,9 +34,15 @@ impl Context<'_> {
     }
 
     /// Returns the error that the consumer reports in the request's `Squorum-Error` header.
-    pub(super) fn reported_error(&self) -> Option<String> {
-        let value = self.call.request.head.headers.get(ERROR_HEADER)?;
-        Some(truncate(&percent_decode(value.as_bytes()).decode_utf8_lossy()).to_owned())
+    pub(super) fn reported_error(&self) -> Result<Option<String>, ApiError> {
+        let headers = &self.call.request.head.headers;
+        if let Some(near) = (headers.keys()).find(|it| is_misspelling(it.as_str(), ERROR_HEADER)) {
+            return Err(ApiError::misspelled(near.as_str(), "header", ERROR_HEADER));
+        }
+        let text = headers
+            .get(ERROR_HEADER)
+            .map(|it| percent_decode(it.as_bytes()));
+        Ok(text.map(|it| truncate(&it.decode_utf8_lossy()).to_owned()))
     }
 
     /// Returns the request's `X-Amzn-Trace-Id` header, if it is present and valid.

@@ -1,4 +1,4 @@
-//! The rules for the tags that are delivery controls. See ADR 35.
+//! The rules for the tags that have a meaning, most of which are delivery controls. See ADR 35.
 //!
 //! Earlier versions stored any tag with the prefix, and programs keep repeating their tags. A request
 //! is therefore never rejected for a value that the queue already has.
@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use squorum_types::controls::{Control, Controls, PREFIX};
+use squorum_types::names::{PROCESSING_TIME_TAG, intended_tag};
 use squorum_types::service::{CreateQueue, QueueInfo, ServiceError};
 use squorum_types::{Feature, QueueTags};
 
@@ -24,10 +25,14 @@ impl Context<'_> {
         queue: &Queue,
         tags: &mut QueueTags,
     ) -> Result<(), ApiError> {
-        if !tags.keys().any(|key| key.starts_with(PREFIX)) {
+        if !tags.keys().any(|key| key.starts_with(PREFIX))
+            && tags.iter().all(|it| check_other(it).is_ok())
+        {
             return Ok(());
         }
         let stored = self.service.list_queue_tags(self.caller, queue).await?;
+        let mut new = tags.iter().filter(|it| stored.get(it.0) != Some(it.1));
+        new.try_for_each(check_other)?;
         let access = self.call.queue(queue)?.into();
         let permission = Action::SetQueueAttributes.permission();
         let is_allowed =
@@ -86,7 +91,8 @@ impl Context<'_> {
         &self,
         create: &mut CreateQueue,
     ) -> Result<(), ApiError> {
-        let Err(error) = self.check_controls(&create.tags) else {
+        let others = create.tags.iter().try_for_each(check_other);
+        let Err(error) = others.and_then(|()| self.check_controls(&create.tags)) else {
             return Ok(());
         };
         self.service.catch_up().await?;
@@ -95,7 +101,9 @@ impl Context<'_> {
             Err(ServiceError::QueueDoesNotExist) => return Err(error),
             found => drop(found?),
         }
-        create.tags.retain(|key, _| !key.starts_with(PREFIX));
+        if self.check_controls(&create.tags).is_err() {
+            create.tags.retain(|key, _| !key.starts_with(PREFIX));
+        }
         Ok(())
     }
 
@@ -126,4 +134,13 @@ impl Context<'_> {
             }),
         }
     }
+}
+
+/// Rejects a tag that is not a control and would not have its intended effect.
+fn check_other((key, value): (&String, &String)) -> Result<(), ApiError> {
+    if key == PROCESSING_TIME_TAG && value.trim().parse::<u64>().is_err() {
+        let reason = format!("The tag {key} must be a whole number of seconds.");
+        return Err(ApiError::invalid(value, "Tags", reason));
+    }
+    intended_tag(key).map_or(Ok(()), |it| Err(ApiError::misspelled(key, "Tags", &it)))
 }

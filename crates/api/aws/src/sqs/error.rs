@@ -100,6 +100,8 @@ pub(crate) enum ApiError {
         parameter: &'static str,
         reason: Cow<'static, str>,
     },
+    #[error("The policy is invalid: {cause}")]
+    InvalidPolicy { cause: String },
     #[error("{0}")]
     ParameterRejected(&'static str),
     #[error("Too many elements in parameter {parameter}.")]
@@ -250,6 +252,11 @@ impl ApiError {
         }
     }
 
+    pub(crate) fn misspelled(name: &str, parameter: &'static str, intended: &str) -> ApiError {
+        let reason = format!("This name would have no effect. Did you mean {intended}?");
+        ApiError::invalid(name, parameter, reason)
+    }
+
     pub(crate) fn unknown_attribute(name: &str) -> ApiError {
         ApiError::UnknownAttribute { name: echo(name) }
     }
@@ -351,6 +358,7 @@ impl ApiError {
                 S::InvalidAttributeName
             }
             E::AttributeValueInvalid { .. }
+            | E::InvalidPolicy { .. }
             | E::AttributeValueRejected { .. }
             | E::PolicyPrincipals { .. } => S::InvalidAttributeValue,
             E::MissingParameter { .. } => S::MissingRequiredParameterException,

@@ -16,6 +16,9 @@ use super::error::ApiError;
 /// set.
 const PRINCIPALS_KEPT_MAX: usize = 256;
 const INVALID: ApiError = ApiError::AttributeValueInvalid { name: "Policy" };
+/// With this header, which the console sends, an invalid policy is rejected with its cause, even if
+/// policies are not enforced.
+const CHECK_HEADER: &str = "squorum-check-policy";
 
 impl Context<'_> {
     /// Validates a queue's new policy and returns the principals to store with it.
@@ -25,6 +28,11 @@ impl Context<'_> {
         name: &QueueName,
         policy: Option<&str>,
     ) -> Result<Vec<PolicyPrincipal>, ApiError> {
+        let is_checked = self.call.request.head.headers.contains_key(CHECK_HEADER);
+        let explained = |cause| ApiError::InvalidPolicy { cause };
+        if let Some(policy) = policy.filter(|_| is_checked) {
+            Policy::check(policy, PolicyKind::Resource).map_err(explained)?;
+        }
         let requester = self.call.requester();
         let Some(policy) = policy.filter(|_| requester.has_policies()) else {
             return Ok(Vec::new());
@@ -42,7 +50,10 @@ impl Context<'_> {
                 .await
                 .map(|()| Vec::new());
         }
-        let named = named_principals::bind(self.service, policy)?.into_iter();
+        let named = match named_principals::bind(self.service, policy) {
+            Err(BindError::Policy(error)) if is_checked => return Err(explained(error.0)),
+            named => named?.into_iter(),
+        };
         Ok(named
             .map(|NamedPrincipal { arn, id }| PolicyPrincipal { arn, id })
             .collect())

@@ -81,7 +81,12 @@ impl Evidence<'_> {
         let received = self.traffic.received.messages_last_minute;
         let is_busy = received > 0 || self.messages.in_flight > 0;
         let is_undercounted = received > 0 && self.first > self.ago(WAIT_MAX);
-        (limits.rate).is_some_and(|it| is_undercounted || is_near(received, it.per_hour() / 60))
+        // Below one message per second, a short poll does not wait for its turn. Idle consumers are
+        // then held back by the rate, even though they do not reach it.
+        let is_idle = self.is_polled() && self.messages.in_flight == 0;
+        let per_minute = limits.rate.map(|it| it.per_hour() / 60);
+        per_minute
+            .is_some_and(|it| is_undercounted || is_near(received, it) || (is_idle && it < 60))
             || (limits.in_flight_max)
                 .is_some_and(|max| is_busy && is_near(self.messages.in_flight, max.into()))
     }

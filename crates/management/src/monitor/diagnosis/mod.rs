@@ -15,8 +15,6 @@ use super::{Diagnosis, Expiry, Problem, QueueMessages, StuckMessage};
 use squorum_node::replicas::SUSPECT_RECEIVES;
 use squorum_node::traffic::{QueueTraffic, RecentCalls};
 
-/// The queue tag that specifies how many seconds a consumer may need for one message.
-pub const PROCESSING_TIME_TAG: &str = "squorum:processing-seconds";
 /// The time after which a waiting message is a problem. It is also the default processing time.
 pub(super) const WAIT_MAX: Duration = Duration::from_secs(60);
 /// A message that has been received this many times is a poison message.

@@ -119,6 +119,11 @@ fn store_transfer<T: Txn>(
     Ok(true)
 }
 
+/// Returns `true` if the recipient gets an ordinary message rather than a notification.
+pub(super) fn is_direct(recipient: &Recipient) -> bool {
+    recipient.direct.is_some() && recipient.subscription.is_empty()
+}
+
 /// Delivers a copy of a published message to one subscribed queue. The copy is discarded if the
 /// queue has been deleted since the message was published.
 pub(super) fn deliver<T: Txn>(
@@ -137,7 +142,7 @@ pub(super) fn deliver<T: Txn>(
     // Add the `addressee` and the `cause` by appending them to the encoded envelope. Protobuf merges
     // the fields of concatenated messages, so we don't need to decode the envelope.
     let label = MessageEnvelope {
-        addressee: recipient.direct.is_none().then(|| Addressee {
+        addressee: (!is_direct(recipient)).then(|| Addressee {
             subscription: recipient.subscription.clone(),
             is_raw: recipient.is_raw,
             seq: fan_out_batch.seq,

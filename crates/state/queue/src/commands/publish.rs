@@ -8,7 +8,7 @@ use squorum_proto::queue::{
 use squorum_store::{StoreError, Txn};
 use squorum_types::{Feature, PartitionId, QueueId, ShardId};
 
-use super::accept_transfers::deliver;
+use super::accept_transfers::{deliver, is_direct};
 use super::rejected;
 use crate::publications;
 use crate::restore_state::RestoreState;
@@ -112,13 +112,8 @@ fn deliver_locally<T: Txn>(
 
 /// Returns `true` if the batch comes from a FIFO topic, or is a direct send to a FIFO queue.
 fn is_ordered(fan_out_batch: &FanOutBatch) -> bool {
-    let is_direct = || {
-        fan_out_batch
-            .recipients
-            .iter()
-            .any(|it| it.direct.is_some())
-    };
-    fan_out_batch.seq > 0 || (!fan_out_batch.group_id.is_empty() && is_direct())
+    let has_direct = || fan_out_batch.recipients.iter().any(is_direct);
+    fan_out_batch.seq > 0 || (!fan_out_batch.group_id.is_empty() && has_direct())
 }
 
 /// Splits a fan-out batch by destination shard. If the copies for one shard would add up to more

@@ -158,6 +158,7 @@ pub(super) async fn send_token(
         deduplication_id: fifo_id,
         trace_header: String::new(),
         deduplication_hash: None,
+        deliver_at: None,
         recipients: vec![Recipient {
             queue,
             subscription: SubscriptionId::default(),

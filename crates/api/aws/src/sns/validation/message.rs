@@ -126,6 +126,10 @@ impl MessageInput {
             DeduplicationHash::new(Some(&scope), &deduplication_id)
         });
         let attributes = message_attributes::check(self.message_attributes)?;
+        if attributes.deliver_at.is_some() && topic.arn.is_fifo() {
+            let reason = "The message attribute squorum.deliver-at is not valid for FIFO topics.";
+            return Err(SnsError::MessageAttribute(reason.to_owned()));
+        }
         let size_bytes = self.message.len() + attributes.size_bytes;
         let message = for_queues.unwrap_or(self.message);
         // Only queues can subscribe to a FIFO topic.
@@ -152,6 +156,7 @@ impl MessageInput {
                 deduplication_id,
                 trace_header: trace_header.to_owned(),
                 deduplication_hash,
+                deliver_at: attributes.deliver_at,
                 recipients: Vec::new(),
             },
         })

@@ -8,11 +8,14 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use serde::Deserialize;
 use squorum_proto::topic::NotificationAttribute;
+use squorum_types::Timestamp;
 use squorum_types::limits::{MESSAGE_ATTRIBUTE_NAME_BYTES_MAX, MESSAGE_ATTRIBUTES_MAX};
 
 use crate::protocol::echo;
 use crate::sns::error::SnsError;
-use crate::sqs::message_attributes::{Number, NumberError, digest_attributes, encode_normalized};
+use crate::sqs::message_attributes::{
+    Number, NumberError, deliver_at_of, digest_attributes, encode_normalized,
+};
 use crate::sqs::{Attribute, Value, has_only_valid_characters};
 
 /// The largest exponent that a `Number` attribute can have. SNS only accepts numbers below 10^126.
@@ -34,6 +37,7 @@ pub(in crate::sns) struct Attributes {
     /// The attributes, encoded in the format in which queues store them. This is `None` if SQS
     /// would reject the attributes.
     pub(super) for_queues: Option<Bytes>,
+    pub(super) deliver_at: Option<Timestamp>,
 }
 
 pub(in crate::sns) fn check(
@@ -68,7 +72,9 @@ pub(in crate::sns) fn check(
     };
     let fits_queues = plain.len() <= MESSAGE_ATTRIBUTES_MAX && for_envelope.iter().all(is_valid);
     let size = |it: &Attribute<'_>| it.name.len() + it.data_type.len() + it.value.bytes().len();
+    let due = deliver_at_of(&plain).map_err(|it| SnsError::MessageAttribute(it.to_string()))?;
     Ok(Attributes {
+        deliver_at: due.map(|it| it.at),
         size_bytes: plain.iter().map(size).sum(),
         for_queues: fits_queues.then(|| {
             let digest = digest_attributes(plain.iter().copied());

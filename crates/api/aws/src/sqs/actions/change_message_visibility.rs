@@ -18,7 +18,7 @@ pub(super) async fn handle(
     let entries = vec![ChangeVisibilityEntry {
         handle: handle.as_str().to_owned(),
         visibility_timeout_seconds: seconds,
-        error: context.reported_error(),
+        error: context.reported_error()?,
     }];
     let changed = context
         .service

@@ -33,7 +33,7 @@ pub(super) async fn handle(
     let mut result = ChangeMessageVisibilityBatchResult::default();
     let mut ids = Vec::with_capacity(entries.len());
     let mut changes = Vec::with_capacity(entries.len());
-    let error = context.reported_error();
+    let error = context.reported_error()?;
     for entry in entries {
         match check(&entry, error.clone()) {
             Ok(change) => {

@@ -1,9 +1,10 @@
 use std::time::Duration;
 
-use squorum_types::service::{QueueInfo, ReceiveRequest, ReceivedMessage, ServiceError};
+use squorum_types::controls::Rate;
+use squorum_types::service::{Delivery, QueueInfo, ReceiveRequest, ReceivedMessage, ServiceError};
 
 use crate::hex::{hex, uuid};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use crate::protocol::Response;
 use crate::shape::{Blob, List, Map, Text};
@@ -22,6 +23,8 @@ const ATTEMPT_ID_RULE: &str = "ReceiveRequestAttemptId can only include alphanum
                                punctuation characters. 1 to 128 in length.";
 /// If a receive has waited at least this long, we authorize it again before returning any messages.
 const REAUTHORIZE_AFTER: Duration = Duration::from_millis(100);
+/// Maximum time to count the messages of a queue, one of whose shards may be unavailable.
+const COUNT_TIMEOUT: Duration = Duration::from_secs(1);
 /// Estimated JSON overhead per message, including the receipt handle and the digests.
 const MESSAGE_OVERHEAD_BYTES: usize = 512;
 
@@ -49,14 +52,14 @@ pub(super) async fn handle(
         interrupt: interrupt.unwrap_or_default(),
     };
     let started_at = Instant::now();
-    let delivery = context
-        .service
-        .receive(context.caller, queue, receive)
-        .await
-        .map_err(|error| match error {
-            ServiceError::AttemptNotRetryable => ApiError::attempt_not_retryable(&attempt_id),
-            error => error.into(),
-        })?;
+    let received = match queue.controls.limits.rate {
+        Some(rate) => Box::pin(receive_at_rate(context, queue, rate, receive)).await,
+        None => (context.service.receive(context.caller, queue, receive)).await,
+    };
+    let delivery = received.map_err(|error| match error {
+        ServiceError::AttemptNotRetryable => ApiError::attempt_not_retryable(&attempt_id),
+        error => error.into(),
+    })?;
     // If we return early after this point, `delivery` is dropped, which makes its messages visible
     // in the queue again.
     if !delivery.messages.is_empty() && started_at.elapsed() >= REAUTHORIZE_AFTER {
@@ -78,6 +81,32 @@ pub(super) async fn handle(
     let mut response = Response::json_of_size(&ReceiveMessageResult { messages }, size)?;
     response.delivery = Some(delivery);
     Ok(response)
+}
+
+/// Lets a short poll wait for up to a second if `max-rate` holds the visible messages back. Many
+/// consumers sleep after an empty response, and would otherwise use only a fraction of the rate.
+async fn receive_at_rate(
+    context: &Context<'_>,
+    queue: &Queue,
+    rate: Rate,
+    mut request: ReceiveRequest,
+) -> Result<Delivery, ServiceError> {
+    let (service, caller) = (context.service, context.caller);
+    let delivery = service.receive(caller, queue, request.clone()).await?;
+    let wait =
+        (request.wait_time_seconds).unwrap_or(queue.attributes.receive_message_wait_time_seconds);
+    let is_due_soon = rate.per_hour() >= 3_600 && !queue.controls.is_paused_at(service.now());
+    if !delivery.messages.is_empty() || wait > 0 || !is_due_soon {
+        return Ok(delivery);
+    }
+    let in_flight_max = (queue.controls.limits.in_flight_max).map_or(u64::MAX, u64::from);
+    match timeout(COUNT_TIMEOUT, service.describe_queue(caller, queue)).await {
+        Ok(Ok(it)) if it.counters.visible > 0 && it.counters.in_flight < in_flight_max => {
+            request.wait_time_seconds = Some(1);
+            service.receive(caller, queue, request).await
+        }
+        _ => Ok(delivery),
+    }
 }
 
 /// Returns the system attributes requested in `AttributeNames` or `MessageSystemAttributeNames`,

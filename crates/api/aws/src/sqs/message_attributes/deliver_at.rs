@@ -2,13 +2,12 @@
 //! the time at which a message in a standard queue becomes visible to consumers.
 
 use squorum_types::Timestamp;
+use squorum_types::names::{DELIVER_AT, is_misspelling};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use super::{Attribute, Value};
 use crate::sqs::error::ApiError;
-
-pub(crate) const DELIVER_AT: &str = "squorum.deliver-at";
 
 const FORMAT_RULE: &str = "Must be a Number or String containing milliseconds since the Unix epoch, or a String \
      containing an RFC 3339 timestamp such as 2027-03-01T09:00:00Z.";
@@ -28,10 +27,18 @@ pub(crate) struct DeliverAt<'a> {
     pub(crate) at: Timestamp,
 }
 
-/// Returns the delivery time specified in a message's validated attributes, if any.
+/// Returns the delivery time specified in a message's validated attributes, if any. Rejects a near
+/// miss of the attribute's name, because the message would be delivered immediately.
 pub(crate) fn deliver_at_of<'a>(
     attributes: &[Attribute<'a>],
 ) -> Result<Option<DeliverAt<'a>>, ApiError> {
+    if let Some(near) = (attributes.iter()).find(|it| is_misspelling(it.name, DELIVER_AT)) {
+        return Err(ApiError::misspelled(
+            near.name,
+            "MessageAttributes",
+            DELIVER_AT,
+        ));
+    }
     let Some(attribute) = attributes.iter().find(|one| one.name == DELIVER_AT) else {
         return Ok(None);
     };

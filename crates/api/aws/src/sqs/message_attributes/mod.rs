@@ -9,8 +9,9 @@ mod rules;
 use bytes::Bytes;
 use squorum_types::message_attributes::encode;
 pub(crate) use squorum_types::message_attributes::{Attribute, Value, decode};
+pub(crate) use squorum_types::names::DELIVER_AT;
 
-pub(crate) use self::deliver_at::{DELIVER_AT, deliver_at_of};
+pub(crate) use self::deliver_at::deliver_at_of;
 pub(crate) use self::digest::{digest_attributes, digest_body};
 pub(crate) use self::filter::Filter;
 pub(crate) use self::number::{Number, NumberError};

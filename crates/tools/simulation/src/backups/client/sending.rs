@@ -144,6 +144,7 @@ fn publication(id: MessageId, message: &Outgoing) -> Publication {
         deduplication_hash: deduplication_id.as_ref().map(hash),
         deduplication_id: deduplication_id.unwrap_or_default(),
         trace_header: String::new(),
+        deliver_at: None,
         recipients: Vec::new(),
     }
 }

@@ -135,6 +135,7 @@ fn publish(queues: Vec<Authorized<Arc<QueueInfo>>>, number: usize, message: Byte
         deduplication_id: String::new(),
         trace_header: String::new(),
         deduplication_hash: None,
+        deliver_at: None,
         recipients: recipients.collect(),
     };
     Publish {

@@ -128,6 +128,7 @@ pub(in crate::queues) fn publication(id: MessageId, tag: Tag, group: Option<&str
             .map(|id| DeduplicationHash::new(None, id)),
         deduplication_id: deduplication_id.unwrap_or_default(),
         trace_header: String::new(),
+        deliver_at: None,
         recipients: Vec::new(),
     }
 }
