@@ -276,6 +276,18 @@ tests:
         exp_samples:
           - {labels: '{alertname="SquorumCertificateReloadFails", instance="a"}', value: 1}
 
+  - name: a certificate could not be reloaded before the first scrape
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x5'}
+      - {series: 'process_start_time_seconds{job="squorum", instance="a"}', values: '0x5'}
+      - {series: 'squorum_tls_certificate_failed_reads_total{job="squorum", instance="a"}', values: '1x5'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="SquorumCertificateReloadFails", instance="a"}', value: 1}
+
   - name: both certificates expire
     interval: 1m
     input_series:

@@ -130,6 +130,37 @@ def test_every_alert_has_a_passing_unit_test(promtool):
     assert set(alerts) == set(tested)
 
 
+@pytest.mark.parametrize(
+    ("values", "started_at", "is_shown"),
+    [("_x9 1x3", -9000, True), ("1x13", 570, True), ("1x13", -9000, False)],
+    ids=["new series", "new node", "old count"],
+)
+def test_every_panel_shows_the_first_count(promtool, tmp_path, values, started_at, is_shown):
+    panels = json.loads((EXAMPLE / "dashboard.json").read_text())["panels"]
+    queries = [target["expr"] for panel in panels for target in panel.get("targets", [])]
+    queries = [query for query in queries if "_total" in query]
+    counters = set(re.findall(r"\w+_total", " ".join(queries)))
+    assert "squorum_queue_dead_letters_total" in counters
+    series = dict.fromkeys(counters, values)
+    series |= {"squorum_ready": "1x13", "process_start_time_seconds": f"{started_at}+0x13"}
+    queries = [it.replace("$queue", ".*").replace("$__rate_interval", "4m") for it in queries]
+    # One event in four minutes is a rate of 1/240.
+    shown_counts = [f"sum(round(({it}) * {240 if 'rate(' in it else 1}) > 0)" for it in queries]
+    expected = [{"labels": "{}", "value": 1}] if is_shown else []
+    test = {
+        "interval": "1m",
+        "input_series": [
+            {"series": name + '{job="squorum", instance="a"}', "values": samples}
+            for name, samples in series.items()
+        ],
+        "promql_expr_test": [
+            {"expr": query, "eval_time": "11m", "exp_samples": expected} for query in shown_counts
+        ],
+    }
+    (tmp_path / "tests.yml").write_text(json.dumps({"tests": [test]}))
+    promtool("test", "rules", str(tmp_path / "tests.yml"))
+
+
 @pytest.mark.documented("prometheus --config.file")
 @pytest.mark.skipif(network.why_not_available() is not None, reason="needs a network namespace")
 def test_prometheus_starts_with_the_command_in_the_readme(tmp_path):

@@ -448,6 +448,8 @@ groups:
         expr: |
           increase(squorum_tls_certificate_failed_reads_total[1h]) > 0
           or increase(squorum_cluster_tls_certificate_failed_reads_total[1h]) > 0
+          or (squorum_tls_certificate_failed_reads_total > 0 or squorum_cluster_tls_certificate_failed_reads_total > 0)
+            and on (job, instance) time() - process_start_time_seconds < 3600
         labels:
           severity: warning
         annotations:
