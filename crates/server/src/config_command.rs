@@ -4,7 +4,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{ArgMatches, Args, Subcommand};
-use squorum_client::output::{complain, say};
+use serde_json::{Value, json};
+use squorum_client::output::{OutputArguments, print_result};
 use squorum_client::table;
 
 use crate::configuration::{ServeArguments, Setting, settings};
@@ -13,6 +14,9 @@ use crate::configuration::{ServeArguments, Setting, settings};
 pub(crate) struct ConfigArguments {
     #[command(subcommand)]
     action: Action,
+
+    #[command(flatten)]
+    format: OutputArguments,
 }
 
 #[derive(Debug, Subcommand)]
@@ -35,32 +39,27 @@ enum Action {
 }
 
 pub(crate) fn run(arguments: ConfigArguments, matches: &ArgMatches) -> ExitCode {
-    let text = match arguments.action {
+    let result = match arguments.action {
         Action::Check { file } => check(file),
-        Action::Show(arguments) => {
-            // clap attaches the flags to the innermost subcommand, `squorum config show`, so walk
-            // down to that subcommand's `ArgMatches`.
-            let inner = std::iter::successors(Some(matches), |matches| {
-                matches.subcommand().map(|(_, inner)| inner)
-            });
-            let matches = inner.last().unwrap_or(matches);
-            settings(*arguments, matches).map(|settings| render(&settings))
-        }
+        Action::Show(serve) => settings(*serve, matches).map(|settings| {
+            let entry =
+                |it: &Setting| json!({"name": it.key, "value": it.value, "source": it.from});
+            let entries = Vec::from_iter(settings.iter().map(entry));
+            (json!({"settings": entries}), render(&settings))
+        }),
     };
-    match text {
-        Ok(text) if say(text.trim_end()) => ExitCode::SUCCESS,
-        Ok(_) => ExitCode::FAILURE,
-        Err(error) => {
-            complain(format!("squorum: {error:#}"));
-            ExitCode::FAILURE
-        }
-    }
+    let output = arguments.format.output;
+    let text = result.and_then(|(document, text)| Ok(output.choose(&document, || text)?));
+    print_result(text.map_err(|error| format!("{error:#}")))
 }
 
-fn check(file: PathBuf) -> anyhow::Result<String> {
-    let text = format!("{} is valid.", file.display());
+fn check(file: PathBuf) -> anyhow::Result<(Value, String)> {
+    let name = file.display().to_string();
     crate::named_files::check(&ServeArguments::from_file(file).resolve()?)?;
-    Ok(text)
+    Ok((
+        json!({"file": name, "is_valid": true}),
+        format!("{name} is valid."),
+    ))
 }
 
 fn render(settings: &[Setting]) -> String {

@@ -41,7 +41,8 @@ use std::sync::Arc;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use squorum_allocator as _;
-use squorum_client::paths;
+use squorum_client::output::{is_json_requested, report_error};
+use squorum_client::{credentials, paths};
 use squorum_peer::TcpDialer;
 
 use crate::chaos_child::ChaosChild;
@@ -105,7 +106,11 @@ impl Command {
 
 fn main() -> ExitCode {
     let code = run(std::env::args_os().collect()).unwrap_or_else(|error| {
-        output::print_error(&format!("squorum: {error:#}\n"));
+        if is_json_requested() {
+            report_error(format!("{error:#}"));
+        } else {
+            output::print_error(&format!("squorum: {error:#}\n"));
+        }
         ExitCode::FAILURE
     });
     output::finish();
@@ -119,7 +124,20 @@ fn run(words: Vec<OsString>) -> anyhow::Result<ExitCode> {
     let command = paths::expand_arguments(squorum_cli::accept_yes(Cli::command()));
     let unknown = variables::unknown(&command);
     let words = squorum_cli::move_connection_flags(&command, words);
-    let matches = variables::without_empty(command).get_matches_from(words);
+    let matches = match variables::without_empty(command).try_get_matches_from(words) {
+        Ok(matches) => matches,
+        Err(error) if error.use_stderr() && is_json_requested() => {
+            report_error(error.to_string().trim_start_matches("error: ").trim_end());
+            return Ok(ExitCode::from(2));
+        }
+        Err(error) => error.exit(),
+    };
+    // clap attaches every flag to the innermost subcommand.
+    let commands = std::iter::successors(Some(&matches), |it| Some(it.subcommand()?.1));
+    let innermost = commands.last().unwrap_or(&matches);
+    if let Ok(Some(profile)) = innermost.try_get_one::<String>("profile") {
+        credentials::select_profile(profile);
+    }
     let arguments = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     if !arguments.command.keeps_umask() {
         umask::restrict();
@@ -129,7 +147,7 @@ fn run(words: Vec<OsString>) -> anyhow::Result<ExitCode> {
             serve::run(arguments.resolve()?, Arc::new(TcpDialer), &unknown)?
         }
         Command::Chaos(arguments) => return Ok(squorum_chaos::run(&arguments)),
-        Command::Config(arguments) => return Ok(config_command::run(*arguments, &matches)),
+        Command::Config(arguments) => return Ok(config_command::run(*arguments, innermost)),
         Command::Ask(command) => return Ok(command.run()),
         Command::Backup(arguments) => return Ok(arguments.run(salvage::read_survivors)),
         Command::Resources(command) => return Ok(command.run()),

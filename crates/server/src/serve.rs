@@ -161,14 +161,25 @@ async fn serve(
     let ingress = ingress(configuration.ingress.clone())?;
     let (limits, shared) = (configuration.sqs_port_limits(), Arc::clone(&pipeline));
     let server = Server::bind(ingress, limits, public_url, gateway, shared, entropy).await;
-    let is_ready = move || is_ready(state.clone());
-    let server = server.context("--listen")?.with_health_check(is_ready);
+    let (server, url) = (
+        server.context("--listen")?,
+        configuration.public_url.clone(),
+    );
+    let running = Running::new(
+        node.clone(),
+        &server,
+        pipeline,
+        state.port.local_address().port(),
+        url,
+    );
+    let server =
+        server.with_health_check(move || is_ready(state.clone()), running.identity.clone());
     let data_directory = directory.path().to_owned();
     if let Some(lost) = directory.replaced()? {
         raft.spawn(storage::delete_quarantined(node.clone(), lost, directory));
     }
-    let runner = push::runner(node.gateway(), &pipeline, &server, configuration);
-    running_sender.send_replace(Some(Running::new(node.clone(), &server, pipeline)));
+    let runner = push::runner(node.gateway(), &running.pipeline, &server, configuration);
+    running_sender.send_replace(Some(running));
 
     let (shutdown_requested, expulsion) =
         transfer_leadership_on_stop(node.clone(), stop, configuration.stop_wait, raft);

@@ -10,6 +10,7 @@ use std::ffi::OsString;
 
 use clap::Command;
 use clap::builder::Resettable;
+use squorum_client::connection::ADMIN_VARIABLE;
 
 const PREFIX: &str = "SQUORUM_";
 /// The variable that sets the log filter. It has no corresponding flag.
@@ -33,7 +34,7 @@ pub(crate) fn unknown(command: &Command) -> Vec<String> {
 }
 
 fn unknown_among(command: &Command, given: impl Iterator<Item = OsString>) -> Vec<String> {
-    let mut known = BTreeSet::from([LOG.into()]);
+    let mut known = BTreeSet::from([LOG.into(), ADMIN_VARIABLE.into()]);
     collect(command, &mut known);
     let given = given.filter(|name| !known.contains(name));
     let mut unknown: Vec<_> = given

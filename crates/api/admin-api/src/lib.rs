@@ -9,6 +9,7 @@ pub mod causes;
 pub mod functions;
 pub mod groups;
 pub mod history;
+pub mod identity;
 pub mod keys;
 mod location;
 pub mod message_actions;

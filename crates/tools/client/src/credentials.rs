@@ -1,7 +1,7 @@
 //! Resolves the credentials and region for signing requests, in the same way as the AWS CLI.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use http::request::Parts;
@@ -26,6 +26,17 @@ const REFRESH_MARGIN: Duration = Duration::from_secs(60);
 /// A cache of the most recently loaded credentials. It saves us from running a credential process
 /// or assuming a role again for every request.
 static CACHED: Mutex<Option<Signer>> = Mutex::new(None);
+
+static PROFILE: OnceLock<String> = OnceLock::new();
+
+/// Makes this process use the profile that `--profile` names, instead of the environment's credentials.
+pub fn select_profile(name: &str) {
+    PROFILE.get_or_init(|| name.to_owned());
+}
+
+fn selected_profile() -> Option<&'static str> {
+    PROFILE.get().map(String::as_str)
+}
 
 #[derive(Debug, Error)]
 pub enum CredentialsError {
@@ -130,6 +141,7 @@ async fn resolve(
     sts: &Address,
     ca: Option<&Path>,
 ) -> Result<Option<Signer>, CredentialsError> {
+    let profile = profile.or(selected_profile());
     let profiles = Profiles::select(profile);
     let region = resolve_region(profiles.as_ref().ok()).await;
     let found = match environment_credentials()
@@ -181,7 +193,7 @@ async fn resolve_region(profiles: Option<&Profiles>) -> Region {
 
 /// Returns the region from the environment or the selected profile, or else the default region.
 pub fn region() -> Region {
-    let profiles = Profiles::load().ok();
+    let profiles = Profiles::select(selected_profile()).ok();
     block_on(Box::pin(resolve_region(profiles.as_ref()))).unwrap_or_default()
 }
 
@@ -205,5 +217,8 @@ pub fn endpoint_address(url: &str) -> Option<Address> {
 }
 
 fn profile_setting(key: &str) -> Option<String> {
-    Profiles::load().ok()?.get(key).map(str::to_owned)
+    Profiles::select(selected_profile())
+        .ok()?
+        .get(key)
+        .map(str::to_owned)
 }

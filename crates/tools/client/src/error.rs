@@ -29,6 +29,8 @@ pub enum RequestError {
     InvalidResponse(Address, String),
     #[error("{0} is an SQS port, but this command needs the node's admin port (9325 by default)")]
     NotAdminPort(Address),
+    #[error("the server at {0} is not a Squorum node; check --admin and --endpoint-url")]
+    NotSquorum(Address),
     /// The node requires authentication, but no credentials were found.
     #[error("{0} requires authentication; {CREDENTIALS_HINT}")]
     Unauthenticated(Address),

@@ -4,9 +4,12 @@
 //! |---|---|
 //! | [`aws`] | The client for the SQS, SNS, Lambda, Scheduler, IAM and STS APIs |
 //! | [`admin`] | The client for a node's admin API |
-//! | [`transport`] | The connection flags, and single HTTP requests |
+//! | [`connection`] | The flags and variables that select a cluster |
+//! | [`confirm`] | Asks before a command destroys something |
+//! | [`transport`] | Single HTTP requests |
 //! | [`credentials`] | The user's credentials, region and CA bundle |
-//! | [`controls`] | Interprets the values of delivery controls |
+//! | [`controls`], [`policy`], [`dead_letters`] | Check the settings of a queue |
+//! | [`progress`], [`signals`] | Report on long work, and react to Ctrl-C |
 //! | [`paths`] | Expands `~` in paths |
 //! | [`reference`](mod@reference) | Parses the name, URL or ARN of a queue, topic or schedule |
 //! | [`output`], [`table`] | Print results and errors |
@@ -15,13 +18,19 @@
 
 pub mod admin;
 pub mod aws;
+pub mod confirm;
+pub mod connection;
 pub mod controls;
 pub mod credentials;
+pub mod dead_letters;
 mod error;
 pub mod output;
 pub mod paths;
+pub mod policy;
+pub mod progress;
 pub mod reference;
 mod runtime;
+pub mod signals;
 pub mod table;
 pub mod transport;
 

@@ -20,7 +20,7 @@ use serde_json::Value;
 pub use serde_json::to_string_pretty as json_pretty;
 use squorum_types::printable;
 
-use crate::RequestError;
+use crate::{RequestError, signals};
 
 /// The format in which a command prints its result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -158,8 +158,28 @@ pub fn print_result(result: Result<String, impl Display>) -> ExitCode {
         Ok(text) if text.is_empty() || say(text.trim_end()) => ExitCode::SUCCESS,
         Ok(_) => ExitCode::FAILURE,
         Err(error) => {
-            complain(format!("squorum: {error}"));
-            ExitCode::FAILURE
+            report_error(error);
+            signals::received().map_or(ExitCode::FAILURE, ExitCode::from)
         }
     }
+}
+
+/// Prints the error that ends a command to standard error, in the format that the user chose.
+pub fn report_error(error: impl Display) {
+    if is_json_requested() {
+        complain(serde_json::json!({"error": error.to_string()}));
+    } else {
+        complain(format!("squorum: {error}"));
+    }
+}
+
+/// Looks at the words of the command line, because an error may be that they cannot be parsed.
+pub fn is_json_requested() -> bool {
+    let words = Vec::from_iter(std::env::args_os().take_while(|word| word != "--"));
+    words.array_windows().any(|[flag, word]| {
+        matches!(
+            word.to_str(),
+            Some("-ojson" | "-o=json" | "--output=json" | "--json")
+        ) || (word == "json" && (flag == "-o" || flag == "--output"))
+    })
 }

@@ -6,6 +6,9 @@ use squorum_types::limits::QUEUE_NAME_BYTES_MAX;
 use squorum_types::{AccountId, QueueName, Region};
 use thiserror::Error;
 
+use crate::Address;
+use crate::connection::probe::origin_of;
+
 const TOPIC_NAME_BYTES_MAX: usize = 256;
 const SCHEDULE_NAME_BYTES_MAX: usize = 64;
 
@@ -64,6 +67,8 @@ pub struct Reference {
     pub account: Option<AccountId>,
     pub region: Option<Region>,
     pub name: String,
+    /// The scheme, host and port of a queue URL.
+    pub origin: Option<Address>,
 }
 
 #[derive(Debug, PartialEq, Eq, Error)]
@@ -98,7 +103,13 @@ impl Reference {
     /// The caller must use this function for a schedule, whose name has other rules.
     pub fn parse_pattern(kind: Kind, text: &str) -> Result<Reference, ReferenceError> {
         let parsed = match text.split_once("://") {
-            Some(("http" | "https", rest)) if kind == Kind::Queue => from_url(rest),
+            Some(("http" | "https", rest)) if kind == Kind::Queue => {
+                let parts = from_url(rest).zip(origin_of(text));
+                parts.map(|(parts, origin)| Reference {
+                    origin: Some(origin),
+                    ..parts
+                })
+            }
             Some(_) => None,
             None if kind == Kind::Schedule => from_schedule(text),
             None if text.starts_with("arn:") => from_arn(kind, text),
@@ -113,6 +124,7 @@ fn from_parts(account: Option<&str>, region: Option<&str>, name: &str) -> Option
         account: account.map_or(Some(None), |it| AccountId::parse(it).map(Some))?,
         region: region.map_or(Some(None), |it| Region::parse(it).map(Some))?,
         name: name.to_owned(),
+        origin: None,
     })
 }
 
@@ -145,7 +157,7 @@ fn from_arn(kind: Kind, text: &str) -> Option<Reference> {
     }
 }
 
-/// Parses a queue URL without its scheme. As on the SQS port, the host does not select a cluster.
+/// Parses a queue URL without its scheme.
 fn from_url(text: &str) -> Option<Reference> {
     let (host, path) = text.trim_end_matches('/').split_once('/')?;
     let region = match *Vec::from_iter(host.split('.')) {

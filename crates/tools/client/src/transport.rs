@@ -9,6 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::Request;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use squorum_admin_api::identity::{IDENTITY_HEADER, NodeIdentity};
 use squorum_aws_client::http_client as client;
 use squorum_tls::client_config;
 
@@ -31,21 +32,11 @@ pub(crate) const RESPONSE_BYTES_MAX: usize = 64 << 20;
 /// The help section that lists the connection flags.
 pub const CONNECTION_HEADING: &str = "Connection options";
 
-/// The flags that control how a node's certificate is verified.
-#[derive(Clone, Debug, Default, clap::Args)]
+/// The way in which a node's certificate is verified.
+#[derive(Clone, Debug, Default)]
 pub struct TlsArguments {
-    /// PEM file of the CA that signed the node's certificate [default: AWS_CA_BUNDLE, the profile's
-    /// ca_bundle, or the system's CAs]
-    #[arg(long, global = true, env = "SQUORUM_CA", value_name = "FILE", help_heading = CONNECTION_HEADING)]
+    /// The CA file, or `None` to use the system's CAs.
     pub ca: Option<PathBuf>,
-}
-
-impl TlsArguments {
-    /// Returns the CA file to use, or `None` to use the system's CAs.
-    pub fn ca_file(&self) -> Option<PathBuf> {
-        let file = self.ca.clone().or_else(crate::credentials::ca_bundle);
-        file.filter(|file| !file.as_os_str().is_empty())
-    }
 }
 
 /// A complete HTTP response from a node.
@@ -56,6 +47,7 @@ pub struct NodeResponse {
     /// Whether the response has an AWS request ID. The SQS port sends one, and the admin port does
     /// not.
     pub has_request_id: bool,
+    pub identity: Option<NodeIdentity>,
 }
 
 impl NodeResponse {
@@ -75,7 +67,7 @@ pub fn exchange(
 ) -> Result<NodeResponse, RequestError> {
     let config = address
         .is_encrypted
-        .then(|| client_config(tls.ca_file().as_deref()));
+        .then(|| client_config(tls.ca.as_deref()));
     let config = config
         .transpose()
         .map_err(|error| RequestError::Certificate(address.clone(), Box::new(error)))?;
@@ -88,6 +80,8 @@ pub fn exchange(
         Ok(Ok(Ok(response))) => Ok(NodeResponse {
             status: response.status().as_u16(),
             has_request_id: response.headers().contains_key("x-amzn-requestid"),
+            identity: (response.headers().get(IDENTITY_HEADER))
+                .and_then(|value| serde_json::from_slice(value.as_bytes()).ok()),
             body: response.into_body(),
         }),
         Ok(Ok(Err(error))) => Err(RequestError::of_exchange(address, error)),

@@ -1,12 +1,13 @@
 //! Liveness and readiness checks for load balancers and orchestrators.
 
 use axum::extract::State;
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode};
 
 use crate::state::AdminState;
 
-pub(super) async fn live() -> &'static str {
-    "live\n"
+pub(super) async fn live(State(state): State<AdminState>) -> (HeaderMap, &'static str) {
+    let identity = state.running().map(|running| running.identity);
+    (HeaderMap::from_iter(identity), "live\n")
 }
 
 pub(super) async fn ready(State(state): State<AdminState>) -> (StatusCode, String) {

@@ -5,37 +5,50 @@ use std::pin::Pin;
 
 use bytes::Bytes;
 use http::request::Parts;
-use http::{HeaderValue, Method, StatusCode};
+use http::{HeaderName, HeaderValue, Method, StatusCode};
 
 use crate::protocol::{Protocol, Response, protocol_of};
 
 type Readiness = Pin<Box<dyn Future<Output = bool> + Send>>;
 
-/// Answers `GET /health` without authentication.
-pub(super) struct HealthCheck(Box<dyn Fn() -> Readiness + Send + Sync>);
+const LIVE_PATH: &str = "/health/live";
+
+/// Answers `GET /health` and `GET /health/live` without authentication.
+pub(super) struct HealthCheck {
+    is_ready: Box<dyn Fn() -> Readiness + Send + Sync>,
+    /// The header that identifies the node's cluster.
+    pub(super) identity: (HeaderName, HeaderValue),
+}
 
 impl HealthCheck {
-    pub(super) fn new<F>(is_ready: impl Fn() -> F + Send + Sync + 'static) -> HealthCheck
+    pub(super) fn new<F>(
+        is_ready: impl Fn() -> F + Send + Sync + 'static,
+        identity: (HeaderName, HeaderValue),
+    ) -> HealthCheck
     where
         F: Future<Output = bool> + Send + 'static,
     {
-        HealthCheck(Box::new(move || Box::pin(is_ready())))
+        let is_ready = Box::new(move || Box::pin(is_ready()) as Readiness);
+        HealthCheck { is_ready, identity }
     }
 
     /// Returns `true` for a health check. `/health` is also a valid URL for a queue of that name,
     /// so a request that specifies an action is never a health check.
     pub(super) fn matches(head: &Parts) -> bool {
         (head.method == Method::GET || head.method == Method::HEAD)
-            && head.uri.path() == "/health"
+            && matches!(head.uri.path(), "/health" | LIVE_PATH)
             && protocol_of(head) == Protocol::None
     }
 
     /// Returns the response. It omits the reason why the node is not ready, because the reason can
     /// describe the cluster and this port is often exposed more widely than the admin port.
-    pub(super) async fn respond(&self) -> Response {
-        let (status, body) = match (self.0)().await {
-            true => (StatusCode::OK, "ready\n"),
-            false => (StatusCode::SERVICE_UNAVAILABLE, "not ready\n"),
+    pub(super) async fn respond(&self, head: &Parts) -> Response {
+        let (status, body) = if head.uri.path() == LIVE_PATH {
+            (StatusCode::OK, "live\n")
+        } else if (self.is_ready)().await {
+            (StatusCode::OK, "ready\n")
+        } else {
+            (StatusCode::SERVICE_UNAVAILABLE, "not ready\n")
         };
         let text = HeaderValue::from_static("text/plain; charset=utf-8");
         Response {

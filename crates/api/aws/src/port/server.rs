@@ -153,13 +153,18 @@ impl Server {
         })
     }
 
-    /// Serves `GET /health`, which succeeds if `is_ready` returns `true`.
+    /// Serves `GET /health`, which succeeds if `is_ready` returns `true`. The responses have the
+    /// header `identity`.
     #[must_use]
-    pub fn with_health_check<F>(mut self, is_ready: impl Fn() -> F + Send + Sync + 'static) -> Self
+    pub fn with_health_check<F>(
+        mut self,
+        is_ready: impl Fn() -> F + Send + Sync + 'static,
+        identity: (HeaderName, HeaderValue),
+    ) -> Self
     where
         F: Future<Output = bool> + Send + 'static,
     {
-        self.handler.health = Some(HealthCheck::new(is_ready));
+        self.handler.health = Some(HealthCheck::new(is_ready, identity));
         self
     }
 
@@ -257,7 +262,7 @@ impl Handler for SqsHandler {
         let health = self.health.as_ref().filter(|_| HealthCheck::matches(&head));
         let mut pending = None;
         let mut response = match health {
-            Some(health) => health.respond().await,
+            Some(health) => health.respond(&head).await,
             None => {
                 let pending = pending.insert(self.requests.begin(action_of(&head).ok()));
                 let response = self.handle(&head, body, connection, &request_id, pending);
@@ -281,7 +286,11 @@ impl Handler for SqsHandler {
             pending.complete(response.class);
         }
         let date = self.date.at(self.front_end.now());
-        http_response(&head, response, body, request_id, date)
+        let mut response = http_response(&head, response, body, request_id, date);
+        if let Some(health) = health {
+            response.headers_mut().extend([health.identity.clone()]);
+        }
+        response
     }
 }
 

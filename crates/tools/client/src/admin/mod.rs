@@ -4,7 +4,6 @@ mod owner;
 pub mod testing;
 
 use std::path::PathBuf;
-use std::str::FromStr;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -15,60 +14,32 @@ use serde::de::DeserializeOwned;
 use squorum_admin_api::session::Session;
 use squorum_admin_api::{OWNER_HEADER, SERVICE};
 use squorum_aws_client::variable;
-use thiserror::Error;
 
 use self::owner::read_owner_token;
+use crate::connection::probe::check_origin;
 use crate::credentials::{CredentialsError, Signer, configured_endpoint, endpoint_address, sign};
-use crate::transport::{
-    CONNECTION_HEADING, NodeResponse, TIMEOUT, TlsArguments, exchange, while_throttled,
-};
+use crate::reference::Reference;
+use crate::transport::{NodeResponse, TIMEOUT, TlsArguments, exchange, while_throttled};
 use crate::{Address, RequestError};
 
-const PORT_DEFAULT: u16 = 9325;
 const SQS_PORT_DEFAULT: u16 = 9324;
 /// The description of a 404 response without a body, which a node sends for an unknown route.
 const UNKNOWN_ROUTE: &str = "HTTP status 404";
 
-/// A client for one node's admin port, configured by the connection flags.
-#[derive(Clone, Debug, clap::Args)]
+/// A client for one node's admin port.
+#[derive(Clone, Debug)]
 pub struct AdminClient {
-    /// URL of a node's admin port
-    #[arg(
-        long,
-        global = true,
-        env = "SQUORUM_ADMIN",
-        value_name = "URL",
-        default_value = "http://localhost:9325",
-        help_heading = CONNECTION_HEADING
-    )]
-    admin: AdminUrl,
-
-    #[command(flatten)]
+    address: Address,
     tls: TlsArguments,
-
-    /// Data directory of a node on this machine, whose owner token authenticates the command
-    #[arg(
-        long,
-        global = true,
-        env = "SQUORUM_DATA_DIR",
-        value_name = "DIRECTORY",
-        default_value = "./squorum-data",
-        help_heading = CONNECTION_HEADING
-    )]
     data_dir: PathBuf,
-
     /// An owner token that is sent even to another machine.
-    #[arg(skip)]
     owner_token: Option<OwnerToken>,
-
-    #[arg(skip)]
     signing: Signing,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 enum Signing {
     /// Sign with the credentials from the environment or the AWS profile.
-    #[default]
     User,
     Fixed(Option<Signer>),
 }
@@ -79,23 +50,6 @@ struct OwnerToken(String);
 impl std::fmt::Debug for OwnerToken {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("OwnerToken")
-    }
-}
-
-/// A URL of the form `http://host:port` or `https://host:port`. The port is optional.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct AdminUrl(pub Address);
-
-#[derive(Debug, Error)]
-#[error("must be a URL such as http://localhost:9325")]
-pub struct AdminUrlError;
-
-impl FromStr for AdminUrl {
-    type Err = AdminUrlError;
-
-    fn from_str(text: &str) -> Result<AdminUrl, AdminUrlError> {
-        let address = Address::parse(text, |_| PORT_DEFAULT);
-        address.map(AdminUrl).ok_or(AdminUrlError)
     }
 }
 
@@ -110,12 +64,24 @@ pub fn sts_address(admin: &Address) -> Address {
 }
 
 impl AdminClient {
-    pub fn address(&self) -> &Address {
-        &self.admin.0
+    pub(crate) fn new(address: Address, tls: TlsArguments, data_dir: PathBuf) -> AdminClient {
+        AdminClient {
+            address,
+            tls,
+            data_dir,
+            owner_token: None,
+            signing: Signing::User,
+        }
     }
 
-    pub fn tls(&self) -> &TlsArguments {
-        &self.tls
+    pub fn address(&self) -> &Address {
+        &self.address
+    }
+
+    /// Fails if `reference` is the URL of a queue in another cluster.
+    pub fn check_reference(&self, reference: &Reference) -> Result<(), RequestError> {
+        let mut origin = reference.origin.iter();
+        origin.try_for_each(|origin| check_origin(origin, &self.address, &self.tls))
     }
 
     pub fn session(&self) -> Result<Session, RequestError> {
@@ -161,7 +127,7 @@ impl AdminClient {
     /// with `signer` if there is one.
     pub fn for_host(&self, host: String, signer: Option<Signer>) -> AdminClient {
         let mut client = self.clone();
-        client.admin.0.host = host;
+        client.address.host = host;
         client.signing = Signing::Fixed(signer);
         client
     }
@@ -285,7 +251,7 @@ impl AdminClient {
         if let Some(file) = variable("SQUORUM_CREDENTIALS_FILE") {
             return Ok(Signer::from_file(file.into())?);
         }
-        Signer::load(&sts_address(self.address()), self.tls.ca_file().as_deref())
+        Signer::load(&sts_address(self.address()), self.tls.ca.as_deref())
     }
 
     /// Adds an owner token and a signature to the request, if they are available.
@@ -338,25 +304,6 @@ mod tests {
             "{error}"
         );
         error
-    }
-
-    #[test]
-    fn admin_urls_need_a_scheme_and_default_to_port_9325() {
-        let parse = |text: &str| text.parse::<AdminUrl>().map(|url| url.0.to_string());
-        assert_eq!(parse("http://a:1").unwrap(), "http://a:1");
-        assert_eq!(parse("http://a/").unwrap(), "http://a:9325");
-        assert_eq!(parse("http://[::1]:2").unwrap(), "http://[::1]:2");
-        assert_eq!(parse("https://a").unwrap(), "https://a:9325");
-        for invalid in [
-            "",
-            "a",
-            "a:9325",
-            "ftp://a:1",
-            "http://a:1/status",
-            "http://:1",
-        ] {
-            assert!(parse(invalid).is_err(), "{invalid}");
-        }
     }
 
     #[test]

@@ -5,16 +5,11 @@ use std::io::{Read, Write};
 use std::net::TcpListener;
 use std::thread::JoinHandle;
 
-use super::{AdminClient, Signing, TlsArguments};
+use super::{AdminClient, TlsArguments, endpoint_address};
 
 pub(super) fn client(url: &str) -> AdminClient {
-    AdminClient {
-        admin: url.parse().unwrap(),
-        tls: TlsArguments::default(),
-        data_dir: "squorum-data".into(),
-        owner_token: None,
-        signing: Signing::User,
-    }
+    let address = endpoint_address(url).unwrap();
+    AdminClient::new(address, TlsArguments::default(), "squorum-data".into())
 }
 
 /// Starts a mock server that accepts one connection for each of the given responses and sends

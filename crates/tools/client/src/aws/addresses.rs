@@ -16,6 +16,12 @@ pub fn aws_region(sqs: &Address) -> Option<(Region, &str)> {
     AWS_DOMAINS.contains(&domain).then_some((region, domain))
 }
 
+/// Returns `true` for any host of AWS.
+pub(crate) fn is_amazon(address: &Address) -> bool {
+    let is_below = |domain: &&str| address.host.ends_with(&format!(".{domain}"));
+    AWS_DOMAINS.iter().any(is_below)
+}
+
 pub(super) fn of_service(sqs: &Address, service: &str) -> Address {
     match aws_region(sqs) {
         Some((region, domain)) => Address {

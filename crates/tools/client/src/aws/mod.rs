@@ -33,6 +33,7 @@ use squorum_types::cause::ERROR_HEADER;
 use tokio::time::{Instant, sleep};
 
 pub use self::addresses::aws_region;
+pub(crate) use self::addresses::is_amazon;
 pub use self::error::CallError;
 pub use self::network::ClientOptions;
 pub use self::xml::Element;

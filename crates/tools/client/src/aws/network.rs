@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
-use http::header::{HOST, USER_AGENT};
+use http::header::{CONTENT_TYPE, HOST, USER_AGENT};
 use http::{HeaderValue, Request, Response, Uri};
 use squorum_aws_client::http_client::Connection;
 use squorum_types::Region;
@@ -306,6 +306,10 @@ impl Network {
             .map_err(|_| CallError::TimedOut(call.timeout))?
             .map_err(|error| CallError::Exchange(address.clone(), error))?;
         self.pool.put(node, connection);
+        if response.status().is_success() && !is_from_aws_api(&response) {
+            let problem = format!("the server at {address} does not serve the AWS APIs");
+            return Err(CallError::Setup(format!("{problem}; check --endpoint-url")));
+        }
         // The endpoint's own message would be about the placeholder key.
         if is_anonymous
             && matches!(self.identity, Identity::Profile { .. })
@@ -343,6 +347,14 @@ impl Network {
         };
         HeaderValue::try_from(host).map_err(|error| CallError::Setup(error.to_string()))
     }
+}
+
+/// Distinguishes AWS and its emulators from web servers that answer every request with status 200.
+fn is_from_aws_api(response: &Response<Bytes>) -> bool {
+    let headers = response.headers();
+    let content_type = headers.get(CONTENT_TYPE).and_then(|it| it.to_str().ok());
+    headers.contains_key("x-amzn-requestid")
+        || content_type.is_some_and(|it| it.contains("x-amz-json"))
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ use indicatif::HumanBytes;
 use serde::{Deserialize, Serialize};
 use squorum_admin_api::backup::{BackupBegun, BackupEnded, BackupStep, ChunkList};
 use squorum_backup::{ChunkReference, Position};
-use squorum_client::admin::AdminClient;
+use squorum_client::connection::ConnectionArguments;
 use squorum_client::transport::percent_encode;
 use squorum_types::{GroupId, Timestamp};
 
@@ -51,7 +51,7 @@ pub(super) struct CreateArguments {
     max_pause_ms: u64,
 
     #[command(flatten)]
-    admin: AdminClient,
+    connection: ConnectionArguments,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -97,7 +97,13 @@ pub(super) fn run(arguments: &CreateArguments, s3: &S3Arguments) -> Result<Creat
     let started_at = Instant::now();
     let bar = Bar::of_items("Backing up", "messages");
     let mut source = LiveSource {
-        cluster: Cluster::new(&arguments.admin, &bar),
+        cluster: Cluster::new(
+            arguments
+                .connection
+                .admin()
+                .map_err(RepositoryError::other)?,
+            &bar,
+        ),
         max_pause_ms: arguments.max_pause_ms,
         pace: Pace::new(arguments.max_mib_per_second, started_at),
         begun: None,

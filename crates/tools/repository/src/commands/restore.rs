@@ -12,6 +12,7 @@ use squorum_admin_api::restore::{
 };
 use squorum_backup::{Manifest, Outline, manifest};
 use squorum_client::admin::AdminClient;
+use squorum_client::connection::ConnectionArguments;
 use squorum_client::table;
 use squorum_types::GroupId;
 
@@ -47,7 +48,7 @@ pub(super) struct RestoreArguments {
     disable_authentication: bool,
 
     #[command(flatten)]
-    admin: AdminClient,
+    connection: ConnectionArguments,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -90,7 +91,13 @@ pub(super) fn run(
     let (repository, started_at) = (s3.open(&arguments.source)?, Instant::now());
     let ids = existing_backups(&repository, arguments.id.as_ref())?;
     let bar = Bar::of_bytes("Restoring");
-    let cluster = Cluster::new(&arguments.admin, &bar);
+    let cluster = Cluster::new(
+        arguments
+            .connection
+            .admin()
+            .map_err(RepositoryError::other)?,
+        &bar,
+    );
     let status: RestoreStatus = cluster.get("/restore")?;
     let id = choose(&repository, ids, arguments, &status)?;
     let manifest = repository.manifest(&id)?;
@@ -131,7 +138,12 @@ pub(super) fn run(
              to resume, or choose another backup with --id."
         )
     })?;
-    wait_until_ready(&arguments.admin);
+    wait_until_ready(
+        arguments
+            .connection
+            .admin()
+            .map_err(RepositoryError::other)?,
+    );
     Ok(RestoreReport {
         backup: Summary::new(&id, &manifest),
         is_resumed,

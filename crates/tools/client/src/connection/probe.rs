@@ -1,0 +1,83 @@
+//! Asks a server which cluster it belongs to. The request carries no credentials.
+
+use std::time::Duration;
+
+use http::Request;
+use http::header::HOST;
+use squorum_admin_api::identity::{LIVE_PATH, NodeIdentity};
+
+use crate::aws::is_amazon;
+use crate::credentials::endpoint_address;
+use crate::transport::{NodeResponse, TIMEOUT, TlsArguments, exchange};
+use crate::{Address, RequestError};
+
+/// This is short, because a command must still work if only its other address is unreachable.
+const IDENTIFY_TIMEOUT: Duration = Duration::from_secs(3);
+
+fn ask(
+    address: &Address,
+    tls: &TlsArguments,
+    timeout: Duration,
+) -> Result<NodeResponse, RequestError> {
+    let request = Request::get(LIVE_PATH).header(HOST, address.authority());
+    let request = request.body(Default::default());
+    let request = request.map_err(RequestError::other)?;
+    // `exchange` starts a runtime, which a thread that already runs one cannot do.
+    let send = || exchange(address, tls, request, timeout);
+    let result = std::thread::scope(|scope| scope.spawn(send).join());
+    result.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+}
+
+/// Returns `None` unless a running Squorum node answers.
+pub(super) fn identify(address: &Address, tls: &TlsArguments) -> Option<NodeIdentity> {
+    if is_amazon(address) {
+        return None;
+    }
+    ask(address, tls, IDENTIFY_TIMEOUT).ok()?.identity
+}
+
+/// Fails if the server is unreachable, or if it reports success with a response that is not ours.
+pub(super) fn verify(address: &Address, tls: &TlsArguments) -> Result<(), RequestError> {
+    let response = ask(address, tls, TIMEOUT)?;
+    if (200..300).contains(&response.status) && response.body != "live\n" {
+        return Err(RequestError::NotSquorum(address.clone()));
+    }
+    Ok(())
+}
+
+pub(super) fn describe(address: &Address, tls: &TlsArguments) -> String {
+    match identify(address, tls) {
+        Some(node) => format!("the cluster {} at {address}", node.cluster),
+        None => format!("the server at {address}"),
+    }
+}
+
+/// Fails unless `origin`, which is the start of a queue URL, leads to the same cluster as `cluster`.
+pub(crate) fn check_origin(
+    origin: &Address,
+    cluster: &Address,
+    tls: &TlsArguments,
+) -> Result<(), RequestError> {
+    let is_same = |ours: NodeIdentity| match identify(origin, tls) {
+        Some(theirs) => theirs.cluster == ours.cluster,
+        // The public name of a cluster need not be reachable from an operator's machine.
+        None => (ours.public_url.as_deref().and_then(origin_of)).as_ref() == Some(origin),
+    };
+    if origin == cluster
+        || (is_amazon(origin) && is_amazon(cluster))
+        || identify(cluster, tls).is_some_and(is_same)
+    {
+        return Ok(());
+    }
+    Err(RequestError::Other(format!(
+        "the queue URL starts with {origin}, which is not a known address of {}; to use the URL's \
+         cluster, set --endpoint-url {origin}, or give only the queue's name to use this one",
+        describe(cluster, tls)
+    )))
+}
+
+/// Returns the scheme, the host and the port of a URL that may have a path.
+pub(crate) fn origin_of(url: &str) -> Option<Address> {
+    let parts = Vec::from_iter(url.split('/').take(3));
+    endpoint_address(&parts.join("/"))
+}
