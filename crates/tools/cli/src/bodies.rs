@@ -7,8 +7,9 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use serde::de::IgnoredAny;
-use squorum_client::RequestError;
-use squorum_client::output::{complain, count};
+use squorum_client::output::count;
+use squorum_client::progress::Progress;
+use squorum_client::{RequestError, signals};
 use squorum_encryption::secret_file;
 use squorum_types::limits::MESSAGE_BYTES_MAX;
 
@@ -20,7 +21,8 @@ const LINES_MAX: usize = 100_000;
 
 #[derive(Debug, Args)]
 pub(crate) struct BodyArguments {
-    /// Message body, or - to send standard input exactly as it is, including a final newline
+    /// Message body, file://PATH for the contents of a file, or - for standard input. A final newline
+    /// is sent, but a byte order mark is not
     #[arg(required_unless_present = "file", conflicts_with = "file")]
     body: Option<OsString>,
 
@@ -43,35 +45,15 @@ pub(crate) enum Bodies {
 impl BodyArguments {
     pub(crate) fn read(&self) -> Result<Bodies, RequestError> {
         let Some(path) = &self.file else {
-            let argument = self.body.clone().unwrap_or_default();
-            let text = argument.to_string_lossy();
-            let path = (text.strip_prefix("file://")).or_else(|| text.strip_prefix("fileb://"));
-            if let Some(path) = path {
-                complain(format!(
-                    "squorum: note: the body is the text {text}; to send the file's contents, use \
-                     --file {path}"
-                ));
-            }
-            return text_or_stdin(&argument).map(Bodies::One);
+            return text_or_stdin(&self.body.clone().unwrap_or_default()).map(Bodies::One);
         };
         let extension = path.extension().unwrap_or_default().to_ascii_lowercase();
         let is_json = extension == "jsonl" || extension == "ndjson";
         match self.lines || is_json {
             true => read_lines(path, is_json).map(Bodies::Lines),
             // The body is the whole file, including a final newline.
-            false => file_or_stdin(path)
-                .inspect(|body| note_byte_order_mark(body))
-                .map(Bodies::One),
+            false => file_or_stdin(path).map(Bodies::One),
         }
-    }
-}
-
-fn note_byte_order_mark(body: &str) {
-    if body.starts_with('\u{feff}') {
-        complain(
-            "squorum: note: the file starts with a byte order mark, which is sent as part of the \
-             body; many JSON parsers reject it",
-        );
     }
 }
 
@@ -130,12 +112,19 @@ pub(crate) fn send_lines<T>(
     lines: &[(String, usize)],
     send: impl Fn(&str) -> Result<T, RequestError>,
 ) -> Result<Vec<T>, RequestError> {
-    let mut results = Vec::new();
+    signals::on_stop(drop).map_err(RequestError::other)?;
+    let (mut results, mut progress) = (Vec::new(), Progress::new("Sent"));
     for (body, number) in lines {
-        results.push(send(body).map_err(|error| {
+        progress.set(results.len() as u64, Some(lines.len() as u64));
+        let result = match signals::received() {
+            Some(_) => Err(RequestError::other("interrupted")),
+            None => send(body),
+        };
+        results.push(result.map_err(|error| {
             let sent = count(results.len(), "message");
             RequestError::Other(format!(
-                "stopped at line {number} after sending {sent}: {error}"
+                "stopped at line {number} after sending {sent}: {error}\n\
+                 To continue, pipe `tail -n +{number} FILE` into this command with --lines --file -."
             ))
         })?);
     }

@@ -4,8 +4,11 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use squorum_client::output::print_result;
+use serde_json::{Value, json};
+use squorum_client::RequestError;
+use squorum_client::output::{OutputArguments, print_result};
 use squorum_tls::{CaError, CertificateAuthority};
+use squorum_types::calendar::iso_8601;
 use time::OffsetDateTime;
 
 const AFTER_HELP: &str = "\
@@ -39,13 +42,19 @@ pub struct CertificatesArguments {
         required = true
     )]
     hosts: Vec<String>,
+
+    #[command(flatten)]
+    format: OutputArguments,
 }
 
 pub(crate) fn run(arguments: &CertificatesArguments) -> ExitCode {
-    print_result(issue(arguments))
+    let issued = issue(arguments).map_err(RequestError::other);
+    print_result(
+        issued.and_then(|(document, text)| arguments.format.output.choose(&document, || text)),
+    )
 }
 
-fn issue(arguments: &CertificatesArguments) -> Result<String, CaError> {
+fn issue(arguments: &CertificatesArguments) -> Result<(Value, String), CaError> {
     let now = OffsetDateTime::now_utc();
     let ca = CertificateAuthority::open(&arguments.out, now)?;
     let issued = ca.issue(&arguments.name, &arguments.hosts, now)?;
@@ -58,10 +67,17 @@ fn issue(arguments: &CertificatesArguments) -> Result<String, CaError> {
         );
     }
     let directory = issued.directory.display();
-    Ok(format!(
+    let document = json!({
+        "directory": directory.to_string(),
+        "hosts": arguments.hosts,
+        "expires_at": iso_8601(issued.expires_at),
+        "is_new_ca": ca.is_new,
+    });
+    let text = format!(
         "{text}Wrote node.pem and node-key.pem to {directory}. The certificate is valid \
          for {} until {}.",
         arguments.hosts.join(", "),
         issued.expires_at.date()
-    ))
+    );
+    Ok((document, text))
 }

@@ -4,9 +4,10 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Args;
+use serde_json::json;
 use squorum_client::RequestError;
-use squorum_client::admin::AdminClient;
-use squorum_client::output::say;
+use squorum_client::connection::ConnectionArguments;
+use squorum_client::output::{OutputArguments, print_result};
 use squorum_client::transport::NodeResponse;
 
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -18,16 +19,27 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 )]
 pub struct HealthArguments {
     #[command(flatten)]
-    admin: AdminClient,
+    connection: ConnectionArguments,
+
+    #[command(flatten)]
+    format: OutputArguments,
 }
 
 /// Prints the node's readiness on one line. Every failure exits with 1, because Docker reserves the
 /// exit code 2.
 pub(crate) fn run(arguments: &HealthArguments) -> ExitCode {
-    let (is_ready, line) = readiness(arguments.admin.get_raw("/health/ready", TIMEOUT));
-    say(line);
+    let admin = arguments.connection.unverified_admin();
+    let (is_ready, line) = readiness(admin.and_then(|admin| {
+        let response = admin.get_raw("/health/ready", TIMEOUT)?;
+        match (response.status, response.text().as_str()) {
+            (200, "ready\n") | (503, _) => Ok(response),
+            _ => Err(RequestError::NotSquorum(admin.address().clone())),
+        }
+    }));
+    let document = json!({"is_ready": is_ready, "error": (!is_ready).then_some(&line)});
+    let printed = print_result(arguments.format.output.choose(&document, || line));
     match is_ready {
-        true => ExitCode::SUCCESS,
+        true => printed,
         false => ExitCode::FAILURE,
     }
 }
@@ -55,6 +67,7 @@ mod tests {
             status,
             body,
             has_request_id: false,
+            identity: None,
         }))
     }
 

@@ -7,9 +7,8 @@ mod backoff;
 mod bodies;
 mod certificates;
 mod cluster;
-mod confirm;
+mod common_flags;
 mod connection;
-mod connection_flags;
 mod filter;
 mod function;
 mod health;
@@ -24,7 +23,6 @@ mod node_names;
 mod outgoing;
 mod pages;
 mod policy;
-mod progress;
 mod queue;
 mod quorum;
 mod reference;
@@ -34,7 +32,6 @@ mod scrub;
 mod secure;
 mod shard;
 mod shell;
-mod signals;
 mod status;
 mod top;
 mod topic;
@@ -45,8 +42,7 @@ use std::process::ExitCode;
 
 use clap::Subcommand;
 
-pub use self::confirm::accept_yes;
-pub use self::connection_flags::move_connection_flags;
+pub use self::common_flags::{accept_yes, move_connection_flags};
 pub use self::function::{FunctionListArguments, FunctionPauseArguments};
 pub use self::shell::ShellCommand;
 

@@ -8,10 +8,10 @@ use squorum_admin_api::messages::MessagesPage;
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
 use squorum_client::output::count;
+use squorum_client::progress::Progress;
 use squorum_client::transport::{TIMEOUT, percent_encode};
 
 use crate::backoff::retry;
-use crate::progress::Progress;
 
 /// Maximum number of pages in one scan, in case a queue grows as fast as it is read.
 const PAGES_MAX: usize = 100_000;

@@ -46,7 +46,7 @@ pub(crate) fn warn_if_lost(admin: &AdminClient) -> bool {
 pub(crate) fn explain(connection: &Connection, error: RequestError) -> RequestError {
     let is_unavailable = matches!(error, RequestError::Rejected { status: 503, .. })
         || error.mentions(CHECK_CLUSTER);
-    match is_unavailable && connection.uses_admin_port() && is_lost(&connection.admin) {
+    match is_unavailable && connection.admin().is_ok_and(is_lost) {
         true => RequestError::Other(format!(
             "the node has no quorum, because it cannot reach a majority of the cluster; run \
              `squorum status` for details\n  {error}"

@@ -7,8 +7,9 @@ use clap::{Args, Subcommand};
 use squorum_admin_api::scrub::{
     DamagedMessage, NodeScrub, ScrubOverview, ScrubStarted, ScrubStatus, ScrubStep,
 };
-use squorum_client::admin::AdminClient;
+use squorum_client::connection::ConnectionArguments;
 use squorum_client::output::{OutputArguments, complain, count, print_result, render};
+use squorum_client::signals::exit_with_advice;
 use squorum_client::transport::TIMEOUT;
 use squorum_client::{RequestError, table};
 use squorum_types::Timestamp;
@@ -26,7 +27,7 @@ pub struct ScrubArguments {
     wait: bool,
 
     #[command(flatten)]
-    admin: AdminClient,
+    connection: ConnectionArguments,
 
     #[command(flatten)]
     format: OutputArguments,
@@ -46,7 +47,7 @@ pub(crate) fn run(arguments: &ScrubArguments) -> ExitCode {
         RequestError::InvalidResponse(_, reason) if reason == "HTTP status 404" => {
             RequestError::OlderNode
         }
-        error => arguments.admin.explain_older_node(error),
+        error => arguments.connection.explain_older_node(error),
     });
     let has_failed = result.as_ref().is_ok_and(|(_, is_clean)| !is_clean);
     match print_result(result.map(|(text, _)| text)) {
@@ -65,9 +66,15 @@ impl ScrubArguments {
                 let reason = "--wait starts a pass, so it cannot be combined with `status`";
                 return Err(RequestError::Other(reason.to_owned()));
             }
-            return Ok((show(&self.admin.get("/scrub", TIMEOUT)?)?, true));
+            return Ok((
+                show(&self.connection.admin()?.get("/scrub", TIMEOUT)?)?,
+                true,
+            ));
         }
-        let started: ScrubStarted = self.admin.post("/scrub", &ScrubStep::Start, TIMEOUT)?;
+        let started: ScrubStarted =
+            self.connection
+                .admin()?
+                .post("/scrub", &ScrubStep::Start, TIMEOUT)?;
         if !self.wait {
             let text =
                 "Started a scrub on every member. `squorum scrub status` shows its progress.";
@@ -78,10 +85,14 @@ impl ScrubArguments {
     }
 
     fn wait_for(&self, pass: u64) -> Result<ScrubOverview, RequestError> {
+        exit_with_advice(
+            "the scrub continues in the cluster; `squorum scrub status` shows its progress",
+        )?;
         let mut reported_at = Instant::now();
         loop {
             std::thread::sleep(POLL_INTERVAL);
-            let overview: ScrubOverview = retry(|| self.admin.get("/scrub", TIMEOUT))?;
+            let overview: ScrubOverview =
+                retry(|| self.connection.admin()?.get("/scrub", TIMEOUT))?;
             let is_busy = |it: &&NodeScrub| it.scrub.iter().any(|it| it.completed_pass < pass);
             let busy = Vec::from_iter(overview.nodes.iter().filter(is_busy).cloned());
             if busy.is_empty() {

@@ -8,6 +8,7 @@ use squorum_admin_api::access::{
     AccessReport, AccessStep, Authentication, DeniedRequest, RootKeys,
 };
 use squorum_client::admin::AdminClient;
+use squorum_client::connection::ConnectionArguments;
 use squorum_client::output::{
     Output, OutputArguments, complain, json_pretty, print_result, render,
 };
@@ -50,7 +51,7 @@ to encrypt messages and secrets on disk. `squorum status` reports whether either
 #[command(after_help = AFTER_HELP)]
 pub struct SecureArguments {
     #[command(flatten)]
-    admin: AdminClient,
+    connection: ConnectionArguments,
 
     /// Create the root access keys without enabling authentication
     #[arg(long, conflicts_with_all = ["check", "new_root_key"])]
@@ -78,7 +79,7 @@ pub(crate) fn run(arguments: &SecureArguments) -> ExitCode {
 }
 
 fn secure(arguments: &SecureArguments) -> Result<String, RequestError> {
-    let admin = arguments.admin.as_owner()?;
+    let admin = arguments.connection.admin()?.as_owner()?;
     let output = arguments.format.output;
     if arguments.check {
         return check(&admin, output);

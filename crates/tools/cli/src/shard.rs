@@ -4,12 +4,12 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use squorum_admin_api::recovery::{RecoveryRequest, ShardRecoveryPlan};
-use squorum_client::admin::AdminClient;
+use squorum_client::confirm::ConfirmArguments;
+use squorum_client::connection::ConnectionArguments;
 use squorum_client::output::{OutputArguments, complain, count, print_result, render};
 use squorum_client::transport::TIMEOUT;
 use squorum_client::{RequestError, table};
 
-use crate::confirm::ConfirmArguments;
 use crate::node_names::NodeNames;
 
 const NOTHING_TO_DO: &str = "No shard has lost its majority.";
@@ -17,7 +17,7 @@ const NOTHING_TO_DO: &str = "No shard has lost its majority.";
 #[derive(Debug, Args)]
 pub struct ShardArguments {
     #[command(flatten)]
-    admin: AdminClient,
+    connection: ConnectionArguments,
 
     #[command(flatten)]
     format: OutputArguments,
@@ -56,14 +56,14 @@ pub(crate) fn run(arguments: &ShardArguments) -> ExitCode {
     print_result(arguments.recover(recover).map_err(|error| match error {
         // Every version that lacks this route responds to it with status 404.
         RequestError::Rejected { status: 404, .. } => RequestError::OlderNode,
-        error => arguments.admin.explain_older_node(error),
+        error => arguments.connection.explain_older_node(error),
     }))
 }
 
 impl ShardArguments {
     fn recover(&self, arguments: &RecoverArguments) -> Result<String, RequestError> {
-        let plan: ShardRecoveryPlan = self.admin.get("/recovery", TIMEOUT)?;
-        let names = NodeNames::fetch(&self.admin);
+        let plan: ShardRecoveryPlan = self.connection.admin()?.get("/recovery", TIMEOUT)?;
+        let names = NodeNames::fetch(self.connection.admin()?);
         let text = render(&plan, |plan| describe(plan, &names));
         if arguments.dry_run || (plan.shards.is_empty() && arguments.lost.is_empty()) {
             return self.format.output.choose(&plan, || text);
@@ -71,19 +71,23 @@ impl ShardArguments {
         // Without a shard to recover, the node rejects the request and explains why.
         if !plan.shards.is_empty() {
             complain(text);
-            arguments.confirm.ask_yes(&render(&plan, |plan| {
+            let loss = render(&plan, |plan| {
                 format!(
                     "permanently remove {}, and give up the writes that no other node has",
                     names.list(&plan.lost)
                 )
-            }))?;
+            });
+            arguments
+                .confirm
+                .ask(&self.connection, "yes", || Ok(Some(loss)))?;
         }
         let lost = match arguments.lost.is_empty() {
             true => plan.lost,
             false => arguments.lost.clone(),
         };
         let done: ShardRecoveryPlan =
-            self.admin
+            self.connection
+                .admin()?
                 .post("/recovery", &RecoveryRequest { lost }, TIMEOUT)?;
         self.format.output.choose(&done, || {
             render(&done, |done| {

@@ -4,10 +4,11 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
+use serde_json::json;
 use squorum_admin_api::{UpgradeStep, Upgraded};
 use squorum_client::RequestError;
-use squorum_client::admin::AdminClient;
-use squorum_client::output::print_result;
+use squorum_client::connection::ConnectionArguments;
+use squorum_client::output::{OutputArguments, print_result};
 use squorum_client::transport::TIMEOUT;
 
 use crate::status;
@@ -19,7 +20,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 #[derive(Debug, Args)]
 pub struct UpgradeArguments {
     #[command(flatten)]
-    admin: AdminClient,
+    connection: ConnectionArguments,
+
+    #[command(flatten)]
+    format: OutputArguments,
 
     #[command(subcommand)]
     command: UpgradeCommand,
@@ -37,24 +41,27 @@ enum UpgradeCommand {
 
 pub(crate) fn run(arguments: &UpgradeArguments) -> ExitCode {
     print_result(match arguments.command {
-        UpgradeCommand::Finish => finish(&arguments.admin),
+        UpgradeCommand::Finish => finish(arguments),
     })
 }
 
-fn finish(admin: &AdminClient) -> Result<String, RequestError> {
+fn finish(arguments: &UpgradeArguments) -> Result<String, RequestError> {
+    let admin = arguments.connection.admin()?;
     let Upgraded { feature_level } = admin.post("/upgrade", &UpgradeStep::Finish, TIMEOUT)?;
     let deadline = Instant::now() + SHARD_TIMEOUT;
     while Instant::now() < deadline {
         if status::fetch(admin).is_ok_and(|status| status.feature_level >= Some(feature_level)) {
-            return Ok(format!(
-                "The upgrade is complete. The cluster uses feature level {feature_level}."
-            ));
+            let text = || {
+                format!("The upgrade is complete. The cluster uses feature level {feature_level}.")
+            };
+            return (arguments.format.output)
+                .choose(&json!({"feature_level": feature_level}), text);
         }
         std::thread::sleep(POLL_INTERVAL);
     }
-    Ok(format!(
-        "The upgrade to feature level {feature_level} is committed, but some shards still \
-         use the previous level.\nThey will switch automatically once every node has \
-         stored the new level. Run `squorum status` to check."
-    ))
+    Err(RequestError::Other(format!(
+        "the upgrade to feature level {feature_level} is committed, but some shards still use the \
+         previous level; they switch once every node has stored the new level, so run `squorum \
+         status` to find the nodes that are down"
+    )))
 }

@@ -8,12 +8,13 @@ use std::time::{Duration, Instant};
 use clap::{Args, Subcommand};
 use squorum_admin_api::rebalance::{ClusterChange, RebalanceStatus, RebalanceStep, parse_group};
 use squorum_client::RequestError;
-use squorum_client::admin::AdminClient;
+use squorum_client::confirm::ConfirmArguments;
+use squorum_client::connection::ConnectionArguments;
 use squorum_client::output::{OutputArguments, complain, print_result, render};
+use squorum_client::signals::exit_with_advice;
 use squorum_client::transport::{TIMEOUT, percent_encode};
 use squorum_types::GroupId;
 
-use crate::confirm::ConfirmArguments;
 use crate::node_names::NodeNames;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -25,7 +26,7 @@ const BLOCKED_MAX: Duration = Duration::from_secs(15);
 #[derive(Debug, Args)]
 pub struct ClusterArguments {
     #[command(flatten)]
-    admin: AdminClient,
+    connection: ConnectionArguments,
 
     #[command(flatten)]
     format: OutputArguments,
@@ -127,7 +128,7 @@ pub(crate) fn run(arguments: &ClusterArguments) -> ExitCode {
     print_result(result.map_err(|error| match error {
         // Every version that lacks these routes responds to them with status 404.
         RequestError::Rejected { status: 404, .. } => RequestError::OlderNode,
-        error => arguments.admin.explain_older_node(error),
+        error => arguments.connection.explain_older_node(error),
     }))
 }
 
@@ -139,19 +140,25 @@ impl ClusterArguments {
             let format = |it: &RebalanceStatus, names: &NodeNames| {
                 report::dry_run(it, names, Some(replication_factor))
             };
-            return self.show(&self.admin.get(&path, TIMEOUT)?, format);
+            return self.show(&self.connection.admin()?.get(&path, TIMEOUT)?, format);
         }
-        let before: RebalanceStatus = self.admin.get("/rebalance", TIMEOUT)?;
+        let before: RebalanceStatus = self.connection.admin()?.get("/rebalance", TIMEOUT)?;
         let members = before.nodes.len() as u32;
         let copies = before.replication_factor.unwrap_or(members).min(members);
         if replication_factor < copies {
-            arguments.confirm.ask_yes(&format!(
+            let loss = format!(
                 "reduce the copies of each message from {copies} to {replication_factor}, so that a \
                  shard tolerates the failure of only one of its nodes"
-            ))?;
+            );
+            arguments
+                .confirm
+                .ask(&self.connection, "yes", || Ok(Some(loss)))?;
         }
         let change = ClusterChange { replication_factor };
-        let status: RebalanceStatus = self.admin.post("/cluster", &change, TIMEOUT)?;
+        let status: RebalanceStatus = self
+            .connection
+            .admin()?
+            .post("/cluster", &change, TIMEOUT)?;
         if members < replication_factor {
             complain(format!(
                 "warning: the cluster has fewer than {replication_factor} members, so every member \
@@ -175,7 +182,10 @@ impl ClusterArguments {
                 let query =
                     Vec::from_iter(without.map(|it| format!("without={}", percent_encode(it))));
                 let path = format!("/rebalance?{}", query.join("&"));
-                let status = self.admin.get(path.trim_end_matches('?'), TIMEOUT)?;
+                let status = self
+                    .connection
+                    .admin()?
+                    .get(path.trim_end_matches('?'), TIMEOUT)?;
                 self.show(&status, |it, names| {
                     report::dry_run(it, names, it.replication_factor)
                 })
@@ -186,9 +196,10 @@ impl ClusterArguments {
             (Some(RebalanceCommand::Status { wait: true }), _) => {
                 self.show(&self.wait()?, report::status)
             }
-            (Some(RebalanceCommand::Status { .. }) | None, _) => {
-                self.show(&self.admin.get("/rebalance", TIMEOUT)?, report::status)
-            }
+            (Some(RebalanceCommand::Status { .. }) | None, _) => self.show(
+                &self.connection.admin()?.get("/rebalance", TIMEOUT)?,
+                report::status,
+            ),
             (Some(RebalanceCommand::Pause), _) => {
                 let done =
                     "Rebalancing is paused. Repairs, drains and the moves in progress continue.";
@@ -202,7 +213,7 @@ impl ClusterArguments {
     }
 
     fn step(&self, step: &RebalanceStep, done: String) -> Result<String, RequestError> {
-        let status: RebalanceStatus = self.admin.post("/rebalance", step, TIMEOUT)?;
+        let status: RebalanceStatus = self.connection.admin()?.post("/rebalance", step, TIMEOUT)?;
         self.format.output.choose(&status, || done)
     }
 
@@ -211,14 +222,18 @@ impl ClusterArguments {
         status: &RebalanceStatus,
         format: impl Fn(&RebalanceStatus, &NodeNames) -> String,
     ) -> Result<String, RequestError> {
-        let text = || render(status, |it| format(it, &NodeNames::fetch(&self.admin)));
+        let admin = self.connection.admin()?;
+        let text = || render(status, |it| format(it, &NodeNames::fetch(admin)));
         self.format.output.choose(status, text)
     }
 
     /// Polls until the cluster is balanced, and prints a line whenever the progress changes.
     fn wait(&self) -> Result<RebalanceStatus, RequestError> {
-        let mut status: RebalanceStatus = self.admin.get("/rebalance", TIMEOUT)?;
-        let names = NodeNames::fetch(&self.admin);
+        let mut status: RebalanceStatus = self.connection.admin()?.get("/rebalance", TIMEOUT)?;
+        let names = NodeNames::fetch(self.connection.admin()?);
+        exit_with_advice(
+            "rebalancing continues in the cluster; run the command again to follow it",
+        )?;
         let (mut printed, mut responded_at) = (String::new(), Instant::now());
         let mut unblocked_at = Instant::now();
         while !status.is_balanced {
@@ -239,7 +254,7 @@ impl ClusterArguments {
                 printed = summary;
             }
             std::thread::sleep(POLL_INTERVAL);
-            match self.admin.get("/rebalance", TIMEOUT) {
+            match self.connection.admin()?.get("/rebalance", TIMEOUT) {
                 Ok(latest) => (status, responded_at) = (latest, Instant::now()),
                 Err(error) if responded_at.elapsed() > OUTAGE_MAX => return Err(error),
                 Err(_) => {}

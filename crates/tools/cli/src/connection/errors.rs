@@ -1,7 +1,7 @@
 //! Converts the failures of SQS, SNS and STS requests into errors that state a next step.
 
-use squorum_client::RequestError;
 use squorum_client::aws::CallError;
+use squorum_client::{Address, RequestError};
 
 use super::Connection;
 
@@ -11,17 +11,19 @@ const CHECK_CREDENTIALS: &str = "check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY 
 
 pub(super) fn explain(
     connection: &Connection,
+    address: &Address,
     error: CallError,
     has_credentials: bool,
 ) -> RequestError {
-    let address = connection.address();
     let (status, code, mut message) = match error {
         CallError::Rejected {
             status,
             code,
             message,
         } => (status, code, message),
-        CallError::Status { status, body, .. } => return without_code(connection, status, &body),
+        CallError::Status { status, body, .. } => {
+            return without_code(connection, address, status, &body);
+        }
         error => return error.at(address),
     };
     let next_step = match code.as_str() {
@@ -50,16 +52,20 @@ pub(super) fn explain(
 }
 
 /// Explains a failure that did not come from the AWS front end.
-fn without_code(connection: &Connection, status: u16, body: &str) -> RequestError {
-    let address = connection.address();
+fn without_code(
+    connection: &Connection,
+    address: &Address,
+    status: u16,
+    body: &str,
+) -> RequestError {
     let reason = match body.trim() {
         "" => format!("HTTP status {status}"),
         text => text.to_owned(),
     };
-    let message = match (status, &connection.endpoint_url) {
-        (400..500, Some(_)) => format!("{reason}; check that {address} is an SQS port"),
-        (403, None) if reason.contains("--allowed-hosts") => reason,
-        (401 | 403..=405, None) => format!(
+    let message = match (status, connection.uses_admin_port()) {
+        (400..500, false) => format!("{reason}; check that {address} is an SQS port"),
+        (403, true) if reason.contains("--allowed-hosts") => reason,
+        (401 | 403..=405, true) => format!(
             "{address} does not serve the SQS and SNS APIs ({reason}). They are missing from the \
              admin port if the node runs with --console off or is an older version; add \
              --endpoint-url with the URL of the SQS port, such as http://{}:9324",

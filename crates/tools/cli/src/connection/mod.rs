@@ -3,33 +3,43 @@
 
 mod errors;
 
+use std::path::PathBuf;
+
 use clap::Args;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use squorum_admin_api::session::{AWS_PATH, AuthenticationMode};
 use squorum_client::admin::AdminClient;
 use squorum_client::aws::{CallError, Client, Element, Service, aws_region};
+use squorum_client::connection::ConnectionArguments;
 use squorum_client::credentials::Signer;
-use squorum_client::transport::{CONNECTION_HEADING, TlsArguments, parse_endpoint};
+use squorum_client::reference::Reference;
 use squorum_client::{Address, RequestError, block_on};
 use squorum_types::AccountId;
 
 pub(crate) use self::errors::CHECK_CLUSTER;
 use crate::resource::{Resource, defaults};
 
-/// The connection flags of the commands that call both the admin API and the AWS APIs.
+/// The connection of the commands that call both the admin API and the AWS APIs.
 #[derive(Debug, Args)]
 pub(crate) struct Connection {
     #[command(flatten)]
-    pub(crate) admin: AdminClient,
-
-    /// URL of the cluster's SQS port, needed only if the node runs with --console off
-    #[arg(long, global = true, value_name = "URL", value_parser = parse_endpoint)]
-    #[arg(help_heading = CONNECTION_HEADING)]
-    endpoint_url: Option<Address>,
+    pub(crate) flags: ConnectionArguments,
 }
 
 impl Connection {
+    pub(crate) fn admin(&self) -> Result<&AdminClient, RequestError> {
+        self.flags.admin()
+    }
+
+    /// Fails if `reference` is the URL of a queue in another cluster.
+    pub(crate) fn check_reference(&self, reference: &Reference) -> Result<(), RequestError> {
+        if self.uses_admin_port() {
+            return self.admin()?.check_reference(reference);
+        }
+        self.flags.check_reference(reference)
+    }
+
     /// Calls an SQS action that takes the URL of `queue` in addition to `input`.
     pub(crate) fn on_queue<T: DeserializeOwned>(
         &self,
@@ -37,7 +47,7 @@ impl Connection {
         action: &str,
         mut input: Value,
     ) -> Result<T, RequestError> {
-        input["QueueUrl"] = format!("{}/{}/{}", self.address(), queue.account, queue.name).into();
+        input["QueueUrl"] = format!("{}/{}/{}", self.address()?, queue.account, queue.name).into();
         self.sqs(queue, action, &input)
     }
 
@@ -65,29 +75,31 @@ impl Connection {
         })
     }
 
-    /// Returns `false` if the user named an SQS port, in which case the admin port may be absent.
+    /// Returns `false` if AWS requests go to an SQS port, because a flag names one or because no admin
+    /// port belongs to it.
     pub(crate) fn uses_admin_port(&self) -> bool {
-        self.endpoint_url.is_none()
+        self.flags.endpoint_flags().is_empty() && self.flags.unverified_admin().is_ok()
     }
 
     /// Returns `true` if the user named a host of Amazon SQS.
     pub(crate) fn is_aws(&self) -> bool {
-        self.endpoint_url.as_ref().and_then(aws_region).is_some()
+        self.address().is_ok_and(|it| aws_region(&it).is_some())
     }
 
     /// Returns the account in which the user's requests create and look up names.
     pub(crate) fn own_account(&self) -> Result<AccountId, RequestError> {
-        if self.endpoint_url.is_none() {
-            return defaults::account(&self.admin);
+        if self.uses_admin_port() {
+            return defaults::account(self.admin()?);
         }
         defaults::account_from(|| {
             let Some(signer) = self.signer()? else {
                 return Ok(None);
             };
-            match self.send(signer, Client::caller_identity) {
+            let address = self.address()?;
+            match self.send(&address, signer, Client::caller_identity) {
                 Ok(identity) => Ok(AccountId::parse(identity.text_of("Account"))),
                 Err(CallError::InvalidResponse(_)) => Ok(None),
-                Err(error) => Err(errors::explain(self, error, true)),
+                Err(error) => Err(errors::explain(self, &address, error, true)),
             }
         })
     }
@@ -103,10 +115,11 @@ impl Connection {
         let has_credentials = signer.is_some();
         let mut signer = signer.unwrap_or_else(|| Signer::invented(&resource.account));
         signer.region = resource.region.clone();
-        self.send(signer, request).map_err(|error| {
-            let error = errors::explain(self, error, has_credentials);
+        let address = self.address()?;
+        self.send(&address, signer, request).map_err(|error| {
+            let error = errors::explain(self, &address, error, has_credentials);
             match errors::is_missing(&error, action) {
-                true => resource.missing(self.uses_admin_port().then_some(&self.admin)),
+                true => resource.missing(self.admin().ok()),
                 false => errors::with_uncertainty(error, action),
             }
         })
@@ -124,7 +137,7 @@ impl Connection {
         if signer.is_none() || resource.account == own_account {
             return Ok(signer);
         }
-        let session = self.uses_admin_port().then(|| self.admin.session());
+        let session = self.uses_admin_port().then(|| self.admin()?.session());
         match session.transpose()? {
             Some(session) if session.authentication == AuthenticationMode::Disabled => Ok(None),
             _ if action.starts_with("Create") => Err(RequestError::Other(format!(
@@ -136,24 +149,34 @@ impl Connection {
     }
 
     fn signer(&self) -> Result<Option<Signer>, RequestError> {
-        let signer = match &self.endpoint_url {
-            Some(endpoint) => Signer::load(endpoint, self.admin.tls().ca_file().as_deref()),
-            None => self.admin.signer(),
+        let signer = if self.uses_admin_port() {
+            self.admin()?.signer()
+        } else {
+            Signer::load(&self.flags.endpoint()?, self.flags.ca_file().as_deref())
         };
         signer.map_err(|error| RequestError::Other(format!("cannot load the credentials: {error}")))
     }
 
     fn send<T>(
         &self,
+        address: &Address,
         signer: Signer,
         request: impl AsyncFnOnce(&Client) -> Result<T, CallError>,
     ) -> Result<T, CallError> {
-        let path = self.endpoint_url.as_ref().map_or(AWS_PATH, |_| "/");
-        call_node(self.address(), path, self.admin.tls(), signer, request)
+        let path = if self.uses_admin_port() {
+            AWS_PATH
+        } else {
+            "/"
+        };
+        call_node(address, path, self.flags.ca_file(), signer, request)
     }
 
-    fn address(&self) -> &Address {
-        self.endpoint_url.as_ref().unwrap_or(self.admin.address())
+    /// Returns the port to which AWS requests go.
+    pub(crate) fn address(&self) -> Result<Address, RequestError> {
+        if self.uses_admin_port() {
+            return Ok(self.admin()?.address().clone());
+        }
+        self.flags.endpoint()
     }
 }
 
@@ -161,11 +184,11 @@ impl Connection {
 pub(crate) fn call_node<T>(
     address: &Address,
     path: &'static str,
-    tls: &TlsArguments,
+    ca: Option<PathBuf>,
     signer: Signer,
     request: impl AsyncFnOnce(&Client) -> Result<T, CallError>,
 ) -> Result<T, CallError> {
-    let ca = address.is_encrypted.then(|| tls.ca_file()).flatten();
+    let ca = ca.filter(|_| address.is_encrypted);
     let client = Client::of_node(address, path, ca.as_deref(), signer)?;
     block_on(request(&client))
         .map_err(|error| CallError::Setup(format!("cannot start the async runtime: {error}")))?

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use clap::Args;
 use squorum_admin_api::functions::{Delivery, DeliveryState, FunctionList, Trigger, TriggerKind};
 use squorum_client::admin::AdminClient;
+use squorum_client::connection::ConnectionArguments;
 use squorum_client::output::{Output, OutputArguments, json_line, print_result, render};
 use squorum_client::transport::TIMEOUT;
 use squorum_client::{RequestError, table};
@@ -16,7 +17,7 @@ use crate::queue::duration;
 #[derive(Debug, Args)]
 pub struct FunctionListArguments {
     #[command(flatten)]
-    admin: AdminClient,
+    connection: ConnectionArguments,
 
     #[command(flatten)]
     format: OutputArguments,
@@ -25,7 +26,7 @@ pub struct FunctionListArguments {
 impl FunctionListArguments {
     /// Runs the command and returns the exit code for the process.
     pub fn run(&self) -> ExitCode {
-        print_result(list(&self.admin, self.format.output))
+        print_result((self.connection.admin()).and_then(|admin| list(admin, self.format.output)))
     }
 }
 

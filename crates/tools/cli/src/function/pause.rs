@@ -60,8 +60,8 @@ impl FunctionPauseArguments {
         let queue = self.queue.as_deref().map(QueueNameArguments::named);
         let queue = queue.map(|it| it.resolve(connection)).transpose()?;
         // Names are shortened in the account of the user.
-        defaults::account(&connection.admin)?;
-        let all: FunctionList = connection.admin.get("/functions", TIMEOUT)?;
+        defaults::account(connection.admin()?)?;
+        let all: FunctionList = connection.admin()?.get("/functions", TIMEOUT)?;
         let (mut mappings, subscriptions) = select(all, name, queue.as_ref())?;
         let (mut lines, mut failures) = (Vec::new(), Vec::new());
         for mapping in &mut mappings {

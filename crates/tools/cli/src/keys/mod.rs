@@ -7,11 +7,13 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueEnum};
+use serde_json::json;
 use squorum_admin_api::keys::{
     ClusterKeyKind, ClusterKeysRotated, KeyReport, KeyRotated, KeyRotation,
 };
 use squorum_client::RequestError;
-use squorum_client::admin::AdminClient;
+use squorum_client::confirm::ConfirmArguments;
+use squorum_client::connection::ConnectionArguments;
 use squorum_client::output::{
     Output, OutputArguments, complain, json_pretty, print_result, render,
 };
@@ -41,7 +43,7 @@ account keys and other secrets need to be re-encrypted with the new master key."
 #[command(after_help = AFTER_HELP)]
 pub struct KeysArguments {
     #[command(flatten)]
-    admin: AdminClient,
+    connection: ConnectionArguments,
 
     #[command(flatten)]
     format: OutputArguments,
@@ -78,6 +80,9 @@ enum KeysCommand {
         /// Rotate this account's key; existing messages remain readable
         #[arg(long, value_name = "ID", default_value = AccountId::DEFAULT, conflicts_with = "keys")]
         account: String,
+
+        #[command(flatten)]
+        confirm: ConfirmArguments,
     },
 }
 
@@ -91,6 +96,17 @@ enum RotatedKey {
     Sns,
     /// Generates the deduplication digests for new FIFO queues and topics
     Deduplication,
+}
+
+impl RotatedKey {
+    fn loss_if_revoked(self) -> Option<&'static str> {
+        match self {
+            RotatedKey::Session => Some("all temporary credentials"),
+            RotatedKey::ReceiptHandle => Some("the receipt handles of all messages in flight"),
+            RotatedKey::Sns => Some("the signatures of all earlier notifications"),
+            RotatedKey::Deduplication => None,
+        }
+    }
 }
 
 impl From<&RotatedKey> for ClusterKeyKind {
@@ -107,19 +123,27 @@ impl From<&RotatedKey> for ClusterKeyKind {
 pub(crate) fn run(arguments: &KeysArguments) -> ExitCode {
     let text = match &arguments.command {
         None => overview(arguments),
-        Some(KeysCommand::New { out, id }) => create_master_key(out, id.as_deref()),
+        Some(KeysCommand::New { out, id }) => {
+            create_master_key(out, id.as_deref(), arguments.format.output)
+        }
         Some(KeysCommand::Rotate { keys, account, .. }) if keys.is_empty() => {
             rotate_account_key(arguments, account)
         }
-        Some(KeysCommand::Rotate { keys, revoke, .. }) => {
-            rotate_cluster_keys(arguments, keys, *revoke)
-        }
+        Some(KeysCommand::Rotate {
+            keys,
+            revoke,
+            confirm,
+            ..
+        }) => rotate_cluster_keys(arguments, keys, *revoke, confirm),
     };
     print_result(text)
 }
 
 fn overview(arguments: &KeysArguments) -> Result<String, RequestError> {
-    let keys: KeyReport = arguments.admin.get("/keys?messages=true", TIMEOUT)?;
+    let keys: KeyReport = arguments
+        .connection
+        .admin()?
+        .get("/keys?messages=true", TIMEOUT)?;
     match arguments.format.output {
         Output::Text => Ok(render(&keys, overview::format)),
         Output::Json => json_pretty(&keys).map_err(RequestError::other),
@@ -132,7 +156,10 @@ fn rotate_account_key(arguments: &KeysArguments, account: &str) -> Result<String
         ..KeyRotation::default()
     };
     let before = keys_if_allowed(arguments);
-    let rotated: KeyRotated = arguments.admin.post("/keys", &rotation, TIMEOUT)?;
+    let rotated: KeyRotated = arguments
+        .connection
+        .admin()?
+        .post("/keys", &rotation, TIMEOUT)?;
     if let Some(keys) = before {
         warn_of_pending_master_key(&keys);
         let prefix = format!("{account}/");
@@ -159,14 +186,24 @@ fn rotate_cluster_keys(
     arguments: &KeysArguments,
     keys: &[RotatedKey],
     revoke: bool,
+    confirm: &ConfirmArguments,
 ) -> Result<String, RequestError> {
+    arguments.connection.admin()?;
+    confirm.ask(&arguments.connection, "yes", || {
+        let losses = Vec::from_iter(keys.iter().filter_map(|key| key.loss_if_revoked()));
+        Ok((revoke && !losses.is_empty()).then(|| format!("invalidate {}", losses.join(" and "))))
+    })?;
     let rotation = KeyRotation {
         account: None,
         keys: keys.iter().map(ClusterKeyKind::from).collect(),
         revoke,
     };
     let before = keys_if_allowed(arguments);
-    let rotated: ClusterKeysRotated = arguments.admin.post("/keys", &rotation, ROTATION_TIMEOUT)?;
+    let rotated: ClusterKeysRotated =
+        arguments
+            .connection
+            .admin()?
+            .post("/keys", &rotation, ROTATION_TIMEOUT)?;
     before.iter().for_each(warn_of_pending_master_key);
     match arguments.format.output {
         Output::Text => Ok(format!(
@@ -180,7 +217,12 @@ fn rotate_cluster_keys(
 /// Fetches the current keys, or returns `None` if the request fails. Failure is not an error,
 /// because the caller may have permission to rotate keys but not to list them.
 fn keys_if_allowed(arguments: &KeysArguments) -> Option<KeyReport> {
-    arguments.admin.get("/keys", TIMEOUT).ok()
+    arguments
+        .connection
+        .admin()
+        .ok()?
+        .get("/keys", TIMEOUT)
+        .ok()
 }
 
 fn warn_of_pending_master_key(keys: &KeyReport) {
@@ -193,10 +235,17 @@ fn warn_of_pending_master_key(keys: &KeyReport) {
     }
 }
 
-fn create_master_key(file: &Path, id: Option<&str>) -> Result<String, RequestError> {
+fn create_master_key(
+    file: &Path,
+    id: Option<&str>,
+    output: Output,
+) -> Result<String, RequestError> {
     let today = OffsetDateTime::now_utc().date().to_string();
     let id = id.map_or_else(|| unused_master_key_id(file, &today), str::to_owned);
     let added = add_master_key(file, &id);
     added.map_err(RequestError::other)?;
-    Ok(format!("Added the master key {id} to {}.", file.display()))
+    let file = file.display().to_string();
+    output.choose(&json!({"id": id, "file": file}), || {
+        format!("Added the master key {id} to {file}.")
+    })
 }

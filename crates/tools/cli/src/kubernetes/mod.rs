@@ -18,7 +18,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use squorum_client::admin::AdminClient;
+use squorum_client::connection::ConnectionArguments;
 use squorum_client::output::print_result;
 
 pub use self::volume::record_removal;
@@ -30,7 +30,7 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(5);
 #[derive(Debug, Args)]
 pub struct KubernetesArguments {
     #[command(flatten)]
-    admin: AdminClient,
+    connection: ConnectionArguments,
 
     #[command(subcommand)]
     command: KubernetesCommand,
@@ -55,7 +55,10 @@ impl KubernetesArguments {
     /// process must continue with.
     pub fn run(self) -> ControlFlow<ExitCode, Vec<OsString>> {
         // A pod's AWS credentials are meant for its KMS. The local node accepts the owner token.
-        let admin = self.admin.for_host(self.admin.address().host.clone(), None);
+        let admin = match self.connection.own_admin() {
+            Ok(admin) => admin.for_host(admin.address().host.clone(), None),
+            Err(error) => return ControlFlow::Break(print_result(Err(error))),
+        };
         let result = match self.command {
             KubernetesCommand::Serve(arguments) => match serve::prepare(admin, arguments) {
                 Ok(words) => return ControlFlow::Continue(words),

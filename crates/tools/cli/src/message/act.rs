@@ -10,12 +10,13 @@ use squorum_admin_api::messages::{Message, MessageState};
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
 use squorum_client::output::complain;
+use squorum_client::progress::Progress;
+use squorum_client::signals;
 use squorum_client::transport::TIMEOUT;
 use squorum_types::printable::line;
 
 use super::select::{Selected, Selection};
 use crate::backoff::Backoff;
-use crate::progress::Progress;
 use crate::resource::Resource;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -132,6 +133,7 @@ impl Action {
         messages: &[Selected],
         results: &mut [Outcome],
     ) -> Result<(), RequestError> {
+        signals::on_stop(drop).map_err(RequestError::other)?;
         let size = self.rate.map_or(POSITIONS_MAX, usize::from);
         let (mut progress, mut finished) = (Progress::new("Processed"), 0);
         let (mut pending, mut backoff) = (Vec::from_iter(0..messages.len()), Backoff::new());
@@ -140,6 +142,10 @@ impl Action {
             for batch in pending.chunks(size.clamp(1, POSITIONS_MAX)) {
                 progress.set(finished, Some(messages.len() as u64));
                 std::thread::sleep(due.saturating_duration_since(Instant::now()));
+                if signals::received().is_some() {
+                    let advice = "interrupted; run the command again to handle the rest";
+                    return Err(RequestError::other(advice));
+                }
                 due = Instant::now();
                 self.submit(admin, messages, batch, results)?;
                 let outcomes = batch.iter().map(|it| results[*it].outcome);

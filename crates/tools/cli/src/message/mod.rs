@@ -145,7 +145,7 @@ fn act_on(
     output: Output,
 ) -> Result<String, RequestError> {
     select.content.reject_empty_values()?;
-    let (admin, queue) = (&connection.admin, select.queue.resolve(connection)?);
+    let (admin, queue) = (connection.admin()?, select.queue.resolve(connection)?);
     let action = Action {
         verb,
         include_in_flight,
@@ -166,18 +166,20 @@ fn act_on(
         false => select::by_ids(admin, &action.queue, &select.ids)?,
     };
     if is_filtered && !selection.messages.is_empty() {
-        select.confirm.ask(&action.queue, || {
-            let mut conditions = select.content.describe();
-            if state != StateFilter::All {
-                conditions.insert(0, state.name().to_owned());
-            }
-            let messages = count(selection.messages.len(), "message");
-            let mut effect = format!("{} {messages} {}", verb.name(), action.route());
-            if !conditions.is_empty() {
-                effect += &format!(" ({})", conditions.join(", "));
-            }
-            Ok(effect)
-        })?;
+        select
+            .confirm
+            .ask(&connection.flags, &action.queue.name, || {
+                let mut conditions = select.content.describe();
+                if state != StateFilter::All {
+                    conditions.insert(0, state.name().to_owned());
+                }
+                let messages = count(selection.messages.len(), "message");
+                let mut effect = format!("{} {messages} {}", verb.name(), action.route());
+                if !conditions.is_empty() {
+                    effect += &format!(" ({})", conditions.join(", "));
+                }
+                Ok(Some(effect))
+            })?;
     }
     report::print(&action, action.apply(admin, selection)?, output)
 }

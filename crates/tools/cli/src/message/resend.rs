@@ -59,7 +59,7 @@ pub(super) fn run(
     output: Output,
 ) -> Result<String, RequestError> {
     let queue = arguments.queue.resolve(connection)?;
-    let original = select::one(&connection.admin, &queue, &arguments.id)?;
+    let original = select::one(connection.admin()?, &queue, &arguments.id)?;
     let selected = Selected::of(&original)?;
     let source = original.attributes.get("DeadLetterQueueSourceArn");
     let destination = arguments.destination.as_ref().or(source);
@@ -83,7 +83,7 @@ pub(super) fn run(
         messages: vec![selected],
         ..Selection::default()
     };
-    let outcomes = action.apply(&connection.admin, selection);
+    let outcomes = action.apply(connection.admin()?, selection);
     let deleted = outcomes.and_then(|outcomes| report::print(&action, outcomes, output));
     match (deleted, output) {
         (Ok(_), Output::Json) => Ok(String::new()),

@@ -7,9 +7,9 @@ use clap::Args;
 use squorum_admin_api::messages::{LIMIT, Message, MessagesPage};
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
+use squorum_client::confirm::ConfirmArguments;
 use squorum_client::output::complain;
 
-use crate::confirm::ConfirmArguments;
 use crate::filter::{ContentFilter, StateFilter};
 use crate::message_id::IdPrefix;
 use crate::pages::{self, stop_if};

@@ -10,7 +10,9 @@ use clap::{Args, Subcommand};
 use squorum_admin_api::{NodeChange, NodeChanged};
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
-use squorum_client::output::{OutputArguments, complain, print_result, render, say};
+use squorum_client::connection::ConnectionArguments;
+use squorum_client::output::{Output, OutputArguments, complain, print_result, render, say};
+use squorum_client::signals::exit_with_advice;
 use squorum_client::transport::TIMEOUT;
 
 use self::progress::Goal;
@@ -25,7 +27,10 @@ and of the nodes that are waiting to join.";
 #[command(after_help = AFTER_HELP)]
 pub struct NodeArguments {
     #[command(flatten)]
-    admin: AdminClient,
+    connection: ConnectionArguments,
+
+    #[command(flatten)]
+    format: OutputArguments,
 
     /// Return as soon as the change is committed, without waiting for it to complete
     #[arg(long, global = true)]
@@ -38,10 +43,7 @@ pub struct NodeArguments {
 #[derive(Debug, Subcommand)]
 enum NodeCommand {
     /// List the members with their zones and their numbers of shards
-    List {
-        #[command(flatten)]
-        format: OutputArguments,
-    },
+    List,
     /// Check whether a member may stop now, and grant it a stop permit
     ///
     /// A member may stop if each of its Raft groups keeps a majority of voters that are current and
@@ -123,14 +125,18 @@ impl From<&ChangeCommand> for NodeChange {
 }
 
 pub(crate) fn run(arguments: &NodeArguments) -> ExitCode {
+    let (admin, output) = match arguments.connection.admin() {
+        Ok(admin) => (admin, arguments.format.output),
+        Err(error) => return print_result(Err(error)),
+    };
     print_result(match &arguments.command {
-        NodeCommand::List { format } => list(&arguments.admin, format),
-        NodeCommand::PrepareStop(stop) => return stop::run(&arguments.admin, stop),
-        NodeCommand::Change(command) => change(arguments, command).map(|()| String::new()),
+        NodeCommand::List => list(admin, output),
+        NodeCommand::PrepareStop(stop) => return stop::run(admin, stop, output),
+        NodeCommand::Change(command) => change(arguments, command),
     })
 }
 
-fn list(admin: &AdminClient, format: &OutputArguments) -> Result<String, RequestError> {
+fn list(admin: &AdminClient, output: Output) -> Result<String, RequestError> {
     let status = status::fetch(admin)?;
     if status.nodes.is_empty() {
         return Err(RequestError::other(
@@ -139,11 +145,11 @@ fn list(admin: &AdminClient, format: &OutputArguments) -> Result<String, Request
     }
     let document = serde_json::json!({ "nodes": status.nodes });
     let text = || render(&status, status::format_nodes);
-    format.output.choose(&document, text)
+    output.choose(&document, text)
 }
 
-fn change(arguments: &NodeArguments, command: &ChangeCommand) -> Result<(), RequestError> {
-    let admin = &arguments.admin;
+fn change(arguments: &NodeArguments, command: &ChangeCommand) -> Result<String, RequestError> {
+    let (admin, output) = (arguments.connection.admin()?, arguments.format.output);
     let request = NodeChange::from(command);
     let changed: NodeChanged = admin.post("/nodes", &request, TIMEOUT)?;
     if let Some(warning) = &changed.warning {
@@ -155,12 +161,21 @@ fn change(arguments: &NodeArguments, command: &ChangeCommand) -> Result<(), Requ
         | ChangeCommand::Drain { cancel: true, .. } => (Goal::Active, "joining"),
         ChangeCommand::Drain { .. } | ChangeCommand::Remove { .. } => (Goal::Removed, "leaving"),
     };
-    if arguments.no_wait {
-        let node = &changed.node;
-        say(format!(
-            "Node {node} is {verb} the cluster. Run `squorum status` to follow its progress."
-        ));
-        return Ok(());
-    }
-    progress::wait(admin, &changed.node, goal)
+    let node = &changed.node;
+    let state = format!("{node} is {verb} the cluster");
+    let last_line = if arguments.no_wait {
+        format!("Node {state}. Run `squorum status` to follow its progress.")
+    } else {
+        exit_with_advice(format!(
+            "node {state}; run `squorum status` to follow its progress"
+        ))?;
+        progress::wait(admin, node, goal, |line| match output {
+            Output::Text => drop(say(line)),
+            Output::Json => complain(line),
+        })?
+    };
+    output.choose(
+        &serde_json::json!({"node": node, "state": last_line}),
+        || last_line.clone(),
+    )
 }

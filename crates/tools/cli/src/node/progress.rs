@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use squorum_admin_api::status::{ClusterStatus, MembershipStatus, NodeStatus};
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
-use squorum_client::output::{count, say};
+use squorum_client::output::count;
 use squorum_types::printable;
 
 use crate::status;
@@ -21,10 +21,16 @@ pub(super) enum Goal {
     Removed,
 }
 
-/// Polls the cluster status and prints each step until the node with the ID `node` reaches `goal`.
+/// Polls the cluster status until the node with the ID `node` reaches `goal`. Each step goes to
+/// `report`, except for the last one, which is returned.
 ///
 /// Fails if a joining node is removed before it becomes active, or if the admin port stops responding.
-pub(super) fn wait(admin: &AdminClient, node: &str, goal: Goal) -> Result<(), RequestError> {
+pub(super) fn wait(
+    admin: &AdminClient,
+    node: &str,
+    goal: Goal,
+    report: impl Fn(&str),
+) -> Result<String, RequestError> {
     let mut last_line = String::new();
     let mut last_response = Instant::now();
     let mut is_polling_leaving_node = false;
@@ -41,12 +47,12 @@ pub(super) fn wait(admin: &AdminClient, node: &str, goal: Goal) -> Result<(), Re
                     label = format!("{} ({node})", printable::line(name));
                 }
                 let (line, is_done) = progress(&status, node, &label, goal);
-                if line != last_line {
-                    say(&line);
-                    last_line = line;
-                }
                 if is_done {
-                    return Ok(());
+                    return Ok(line);
+                }
+                if line != last_line {
+                    report(&line);
+                    last_line = line;
                 }
                 let is_leaving = member.is_some_and(|m| m.membership == MembershipStatus::Leaving);
                 let is_removed = was_member && member.is_none() && !status.nodes.is_empty();
@@ -65,11 +71,10 @@ pub(super) fn wait(admin: &AdminClient, node: &str, goal: Goal) -> Result<(), Re
             // We were polling the node that is being decommissioned. It exits when it is done, so
             // it will never report its own removal.
             Err(_) if goal == Goal::Removed && is_polling_leaving_node => {
-                say(format!(
+                return Ok(format!(
                     "Node {label} has stopped. Run `squorum status` on another member to confirm that it \
                      has left the cluster."
                 ));
-                return Ok(());
             }
             Err(error) if last_response.elapsed() > UNREACHABLE_TIMEOUT => return Err(error),
             Err(_) => {}

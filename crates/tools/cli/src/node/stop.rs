@@ -8,7 +8,7 @@ use clap::Args;
 use squorum_admin_api::{PrepareStop, StopAction, StopOutcome, StopPrepared};
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
-use squorum_client::output::{OutputArguments, complain, print_result};
+use squorum_client::output::{Output, complain, print_result};
 use squorum_types::duration::parse_duration;
 use squorum_types::printable;
 
@@ -49,12 +49,9 @@ pub(super) struct StopArguments {
     /// End the member's permit
     #[arg(long)]
     cancel: bool,
-
-    #[command(flatten)]
-    format: OutputArguments,
 }
 
-pub(super) fn run(admin: &AdminClient, arguments: &StopArguments) -> ExitCode {
+pub(super) fn run(admin: &AdminClient, arguments: &StopArguments, output: Output) -> ExitCode {
     let request = PrepareStop {
         node: arguments.node.clone(),
         action: match (arguments.check, arguments.cancel) {
@@ -72,7 +69,7 @@ pub(super) fn run(admin: &AdminClient, arguments: &StopArguments) -> ExitCode {
         Err(error) => return print_result(Err::<String, _>(error)),
     };
     let text = || printable::line(&prepared.message).to_string();
-    let printed = print_result(arguments.format.output.choose(&prepared, text));
+    let printed = print_result(output.choose(&prepared, text));
     match prepared.outcome {
         StopOutcome::Safe | StopOutcome::Canceled => printed,
         StopOutcome::Wait => ExitCode::FAILURE,

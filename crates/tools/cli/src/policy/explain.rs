@@ -6,8 +6,8 @@ use clap::{ArgGroup, Args};
 use squorum_admin_api::access::Authentication;
 use squorum_admin_api::policy::{DecidingStatement, Decision, Explanation};
 use squorum_client::RequestError;
-use squorum_client::admin::AdminClient;
-use squorum_client::output::{Output, OutputArguments, complain, render, say};
+use squorum_client::connection::ConnectionArguments;
+use squorum_client::output::{Output, OutputArguments, render, report_error, say};
 use squorum_client::reference::Kind;
 use squorum_client::transport::{TIMEOUT, percent_encode};
 use squorum_types::AccountId;
@@ -72,18 +72,25 @@ fn parse_condition_key(text: &str) -> Result<(String, String), String> {
     Ok((name.to_owned(), value.to_owned()))
 }
 
-pub(super) fn run(admin: &AdminClient, arguments: &ExplainArguments) -> ExitCode {
-    match explain(admin, arguments) {
+pub(super) fn run(connection: &ConnectionArguments, arguments: &ExplainArguments) -> ExitCode {
+    match explain(connection, arguments) {
         Ok(Decision::Allowed) => ExitCode::SUCCESS,
         Ok(Decision::Denied | Decision::NotAllowed) => ExitCode::FAILURE,
         Err(error) => {
-            complain(format!("squorum: {error}"));
+            report_error(error);
             ExitCode::from(EXIT_ERROR)
         }
     }
 }
 
-fn explain(admin: &AdminClient, arguments: &ExplainArguments) -> Result<Decision, RequestError> {
+fn explain(
+    connection: &ConnectionArguments,
+    arguments: &ExplainArguments,
+) -> Result<Decision, RequestError> {
+    let admin = connection.admin()?;
+    if let Some(queue) = &arguments.queue {
+        admin.check_reference(&arguments.scope.parse(Kind::Queue, queue)?)?;
+    }
     let response = admin.get_raw(&path(arguments)?, TIMEOUT)?;
     let explanation: Explanation = admin.parse(&response)?;
     let text = match arguments.format.output {

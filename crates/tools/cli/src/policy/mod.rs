@@ -5,14 +5,14 @@ mod explain;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use squorum_client::admin::AdminClient;
+use squorum_client::connection::ConnectionArguments;
 
 use self::explain::ExplainArguments;
 
 #[derive(Debug, Args)]
 pub struct PolicyArguments {
     #[command(flatten)]
-    admin: AdminClient,
+    connection: ConnectionArguments,
 
     #[command(subcommand)]
     command: PolicyCommand,
@@ -26,6 +26,6 @@ enum PolicyCommand {
 
 pub(crate) fn run(arguments: &PolicyArguments) -> ExitCode {
     match &arguments.command {
-        PolicyCommand::Explain(explain) => explain::run(&arguments.admin, explain),
+        PolicyCommand::Explain(explain) => explain::run(&arguments.connection, explain),
     }
 }

@@ -7,11 +7,11 @@ use clap::Args;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use squorum_client::output::{Output, complain, count, json_pretty, render};
-use squorum_client::{RequestError, table};
-use squorum_types::parse_cost;
+use squorum_client::reference::Kind;
+use squorum_client::{RequestError, policy, table};
 
 use crate::connection::Connection;
-use crate::input::{file_or_stdin, parse_pair};
+use crate::input::{self, parse_pair};
 use crate::reference::QueueNameArguments;
 use crate::resource::Resource;
 
@@ -25,7 +25,7 @@ Examples:
   squorum queue tags jobs
   squorum queue tags jobs team=billing --remove owner";
 
-type Pairs = BTreeMap<String, String>;
+pub(super) type Pairs = BTreeMap<String, String>;
 
 #[derive(Deserialize, Serialize)]
 #[serde(rename_all = "PascalCase")]
@@ -47,7 +47,15 @@ pub(crate) fn fetch(
     queue: &Resource,
     name: &str,
 ) -> Result<Pairs, RequestError> {
-    let input = json!({"AttributeNames": [name]});
+    fetch_all(connection, queue, &[name])
+}
+
+pub(super) fn fetch_all(
+    connection: &Connection,
+    queue: &Resource,
+    names: &[&str],
+) -> Result<Pairs, RequestError> {
+    let input = json!({"AttributeNames": names});
     let result: Attributes = connection.on_queue(queue, "GetQueueAttributes", input)?;
     Ok(result.attributes)
 }
@@ -125,12 +133,9 @@ pub(super) fn policy(
 ) -> Result<String, RequestError> {
     let queue = arguments.queue.resolve(connection)?;
     if let Some(file) = &arguments.set {
-        let text = file_or_stdin(file)?;
-        let cost = parse_cost::check(text.as_bytes(), parse_cost::SETTINGS_BYTES_MAX);
-        cost.map_err(|error| RequestError::Other(error.to_string()))?;
-        let policy: Value = serde_json::from_str(&text).map_err(|error| {
-            RequestError::Other(format!("the policy is not valid JSON: {error}"))
-        })?;
+        let text = input::document(file)?;
+        policy::check(&text, Kind::Queue).map_err(RequestError::Other)?;
+        let policy: Value = serde_json::from_str(&text).map_err(RequestError::other)?;
         set_policy(connection, &queue, &text)?;
         return output.choose(&policy, || format!("Replaced the policy of {queue}."));
     }

@@ -105,7 +105,7 @@ pub(super) fn fetch(connection: &Connection, queue: &Resource) -> Result<Values,
     if connection.is_aws() {
         return Ok(Values::new());
     }
-    let summary: QueueSummary = connection.admin.get(&queue.path(""), TIMEOUT)?;
+    let summary: QueueSummary = connection.admin()?.get(&queue.path(""), TIMEOUT)?;
     Ok(summary.controls)
 }
 
@@ -144,9 +144,9 @@ pub(super) fn ignored(connection: &Connection, queue: &Resource, names: &str) ->
     let reason = match connection.is_aws() {
         true => "Amazon SQS does not support delivery controls".to_owned(),
         false => format!(
-            "the cluster at {} probably runs an older version; upgrade it, run `squorum upgrade \
+            "{} probably runs an older version; upgrade it, run `squorum upgrade \
              finish`, and then set the controls again",
-            connection.admin.address()
+            connection.flags.cluster_name()
         ),
     };
     RequestError::Other(format!(

@@ -9,6 +9,7 @@ use squorum_client::output::Output;
 
 use super::control_flags::ControlArguments;
 use super::controls::{self, Change, Effect};
+use super::retention;
 use super::settings::SettingsArguments;
 use crate::connection::Connection;
 use crate::input::parse_pair;
@@ -17,7 +18,6 @@ use crate::resource::Resource;
 
 const EXAMPLES: &str = "\
 Examples:
-  squorum queue create jobs-dead --retention 14d
   squorum queue create jobs --dead-letter-queue jobs-dead --tag team=billing
   squorum queue create emails --retry-delay min=1s --max-rate 14/s
   squorum queue create orders.fifo --content-based-deduplication";
@@ -75,10 +75,9 @@ pub(super) fn run(
     if !tags.is_empty() {
         input["tags"] = json!(tags);
     }
-    let existed = (output == Output::Text || !changes.is_empty()) && exists(connection, &queue);
-    let result = connection.sqs::<Value>(&queue, "CreateQueue", &input);
-    let mut result =
-        result.map_err(|error| arguments.settings.explain(connection, &queue, error))?;
+    let existed = exists(connection, &queue) == Some(true);
+    retention::prepare_dead_letter_queue(connection, &queue, &attributes, existed)?;
+    let mut result = connection.sqs::<Value>(&queue, "CreateQueue", &input)?;
     // `CreateQueue` neither compares nor changes the controls of an existing queue.
     match controls::check(connection, &queue, &changes) {
         Effect::Missing(names) if existed => {
@@ -118,12 +117,11 @@ fn tags(
     Ok(tags)
 }
 
-/// Uses `ListQueues`, because a lookup would create the queue under `--auto-create-queues`.
-fn exists(connection: &Connection, queue: &Resource) -> bool {
+/// Returns `None` if the user may not list queues. A lookup would create the queue under
+/// `--auto-create-queues`.
+pub(super) fn exists(connection: &Connection, queue: &Resource) -> Option<bool> {
     let input = json!({"QueueNamePrefix": queue.name, "MaxResults": 1});
-    let list: Value = connection
-        .sqs(queue, "ListQueues", &input)
-        .unwrap_or_default();
+    let list: Value = connection.sqs(queue, "ListQueues", &input).ok()?;
     let url = list["QueueUrls"][0].as_str();
-    url.is_some_and(|url| url.ends_with(&format!("/{}/{}", queue.account, queue.name)))
+    Some(url.is_some_and(|url| url.ends_with(&format!("/{}/{}", queue.account, queue.name))))
 }

@@ -18,6 +18,7 @@ mod problem;
 mod receive;
 mod redrive;
 mod remove;
+mod retention;
 mod send;
 mod settings;
 mod show;
@@ -25,6 +26,7 @@ mod show;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use squorum_client::RequestError;
 use squorum_client::output::{OutputArguments, print_result};
 
 pub(crate) use self::duration::{duration, now};
@@ -100,6 +102,8 @@ enum QueueCommand {
     /// Show the attributes of a queue
     Attributes(QueueNameArguments),
     /// Change the attributes and delivery controls of a queue
+    ///
+    /// If a shorter retention period would delete messages, the command asks for the name of the queue.
     Set(settings::SetArguments),
     /// Show, replace or remove the access policy of a queue
     Policy(attributes::PolicyArguments),
@@ -107,24 +111,27 @@ enum QueueCommand {
     Tags(attributes::TagsArguments),
     /// Delete all messages in a queue
     ///
-    /// Without --yes, the command shows the number of messages and asks for the name of the queue.
+    /// If anything would be lost, the command says what, and asks for the name of the queue.
     Purge(remove::RemoveArguments),
     /// Delete a queue and its messages
     ///
-    /// Without --yes, the command shows the number of messages and asks for the name of the queue.
+    /// If anything would be lost, the command says what, and asks for the name of the queue.
     Delete(remove::RemoveArguments),
 }
 
 pub(crate) fn run(arguments: &QueueArguments) -> ExitCode {
+    print_result(execute(arguments).map_err(|error| quorum::explain(&arguments.connection, error)))
+}
+
+fn execute(arguments: &QueueArguments) -> Result<String, RequestError> {
     let (connection, output) = (&arguments.connection, arguments.format.output);
-    let admin = &connection.admin;
-    let result = match &arguments.command {
-        QueueCommand::List(arguments) => list::run(admin, arguments, output),
-        QueueCommand::Show(queue) => show::run(admin, queue, output),
-        QueueCommand::Peek(arguments) => peek::run(admin, arguments, output),
-        QueueCommand::Causes(arguments) => causes::run(admin, arguments, output),
-        QueueCommand::History(arguments) => history::run(admin, arguments, output),
-        QueueCommand::Groups(arguments) => groups::run(admin, arguments, output),
+    match &arguments.command {
+        QueueCommand::List(arguments) => list::run(connection.admin()?, arguments, output),
+        QueueCommand::Show(queue) => show::run(connection.admin()?, queue, output),
+        QueueCommand::Peek(arguments) => peek::run(connection.admin()?, arguments, output),
+        QueueCommand::Causes(arguments) => causes::run(connection.admin()?, arguments, output),
+        QueueCommand::History(arguments) => history::run(connection.admin()?, arguments, output),
+        QueueCommand::Groups(arguments) => groups::run(connection.admin()?, arguments, output),
         QueueCommand::Create(arguments) => create::run(connection, arguments, output),
         QueueCommand::Send(arguments) => send::run(connection, arguments, output),
         QueueCommand::Receive(arguments) => receive::run(connection, arguments, output),
@@ -137,6 +144,5 @@ pub(crate) fn run(arguments: &QueueArguments) -> ExitCode {
         QueueCommand::Tags(arguments) => attributes::tags(connection, arguments, output),
         QueueCommand::Purge(arguments) => remove::purge(connection, arguments, output),
         QueueCommand::Delete(arguments) => remove::delete(connection, arguments, output),
-    };
-    print_result(result.map_err(|error| quorum::explain(connection, error)))
+    }
 }

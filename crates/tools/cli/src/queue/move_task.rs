@@ -6,12 +6,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use squorum_client::RequestError;
 use squorum_client::output::{Output, complain, count, say};
+use squorum_client::progress::Progress;
+use squorum_client::signals;
 
 use crate::backoff::retry;
 use crate::connection::Connection;
-use crate::progress::Progress;
 use crate::resource::Resource;
-use crate::signals;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The time without progress after which the command explains what a task may be waiting for.
@@ -82,16 +82,11 @@ pub(super) fn follow(
     output: Output,
 ) -> Result<String, RequestError> {
     let advice = format!(
-        "The redrive continues in the cluster. To stop it, run `squorum queue redrive {queue} --cancel`"
+        "the redrive continues in the cluster; to stop it, run `squorum queue redrive {queue} --cancel`"
     );
-    let farewell = format!("\n{advice}.");
-    signals::on_stop(move |code| {
-        complain(farewell);
-        std::process::exit(code.into());
-    })
-    .map_err(RequestError::other)?;
+    signals::exit_with_advice(advice.clone())?;
     let task = wait(connection, queue).map_err(|error| {
-        RequestError::Other(format!("cannot follow the redrive: {error}\n{advice}."))
+        RequestError::Other(format!("cannot follow the redrive: {error}; {advice}"))
     })?;
     let moved = count(task.moved as usize, "message");
     let text = output.choose(&task, || format!("Moved {moved} from {queue} to {target}."))?;

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use squorum_admin_api::messages::MessageAttribute;
 use squorum_client::RequestError;
 use squorum_client::output::{Output, complain, count, write};
-use squorum_types::duration::parse_seconds;
+use squorum_types::duration::seconds_within;
 use squorum_types::limits::BATCH_ENTRIES_MAX;
 use squorum_types::printable::line;
 
@@ -35,11 +35,11 @@ pub(super) struct ReceiveArguments {
     count: u8,
 
     /// Time to wait for the first message, up to 20s [default: the queue's setting]
-    #[arg(long, value_name = "DURATION", value_parser = parse_seconds)]
+    #[arg(long, value_name = "DURATION", value_parser = seconds_within(0, 20))]
     wait: Option<u32>,
 
     /// Time for which the messages stay hidden [default: the queue's setting]
-    #[arg(long, value_name = "DURATION", value_parser = parse_seconds)]
+    #[arg(long, value_name = "DURATION", value_parser = seconds_within(0, 43_200))]
     visibility_timeout: Option<u32>,
 
     /// Delete the messages after printing them

@@ -104,7 +104,7 @@ pub(super) fn run(
             "this redrive cannot run in the cluster, because {queue} {obstacle}; remove --no-wait"
         ))),
         _ => {
-            let (admin, rate) = (&connection.admin, arguments.rate);
+            let (admin, rate) = (connection.admin()?, arguments.rate);
             message::redrive_matching(admin, queue, &filter, destination, rate, output)
         }
     }
@@ -114,7 +114,7 @@ pub(super) fn run(
 /// not report this, and the user may have no access to the admin API.
 fn has_subscriptions(connection: &Connection, queue: &Resource) -> bool {
     let path = queue.path("/links");
-    let links = || connection.admin.get::<QueueLinks>(&path, TIMEOUT);
+    let links = || connection.admin()?.get::<QueueLinks>(&path, TIMEOUT);
     !connection.is_aws() && links().is_ok_and(|it| !it.dead_letter_subscriptions.is_empty())
 }
 

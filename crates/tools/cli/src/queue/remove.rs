@@ -2,11 +2,14 @@
 
 use clap::Args;
 use serde_json::{Value, json};
+use squorum_admin_api::queues::QueueLinks;
 use squorum_client::RequestError;
+use squorum_client::confirm::ConfirmArguments;
 use squorum_client::output::{Output, count};
+use squorum_client::transport::TIMEOUT;
 
-use super::{attributes, redrive};
-use crate::confirm::ConfirmArguments;
+use super::attributes::{self, Pairs};
+use super::redrive;
 use crate::connection::Connection;
 use crate::reference::QueueNameArguments;
 use crate::resource::Resource;
@@ -26,11 +29,9 @@ pub(super) fn purge(
     output: Output,
 ) -> Result<String, RequestError> {
     let queue = arguments.queue.resolve(connection)?;
-    arguments.confirm.ask(&queue, || {
+    arguments.confirm.ask(&connection.flags, &queue.name, || {
         let contents = contents(connection, &queue)?;
-        Ok(format!(
-            "delete every message in the queue {queue}{contents}"
-        ))
+        Ok(contents.map(|it| format!("delete every message in the queue {queue}, {it}")))
     })?;
     connection.on_queue::<Value>(&queue, "PurgeQueue", json!({}))?;
     let result = json!({"QueueArn": queue.arn()});
@@ -43,35 +44,55 @@ pub(super) fn delete(
     output: Output,
 ) -> Result<String, RequestError> {
     let queue = arguments.queue.resolve(connection)?;
-    arguments.confirm.ask(&queue, || {
-        let mut effect = format!("delete the queue {queue}{}", contents(connection, &queue)?);
-        let sources = redrive::sources(connection, &queue).unwrap_or_default();
-        if !sources.is_empty() {
-            let sources = count(sources.len(), "queue");
-            effect += &format!(", and leave {sources} without a dead-letter queue");
-        }
-        Ok(effect)
+    arguments.confirm.ask(&connection.flags, &queue.name, || {
+        let mut losses = Vec::from_iter(contents(connection, &queue)?);
+        losses.extend(dependents(connection, &queue));
+        let losses = losses.join(", ");
+        Ok((!losses.is_empty()).then(|| format!("delete the queue {queue}, {losses}")))
     })?;
     connection.on_queue::<Value>(&queue, "DeleteQueue", json!({}))?;
     let result = json!({"QueueArn": queue.arn()});
     output.choose(&result, || format!("Deleted the queue {queue}."))
 }
 
-/// Describes the messages in a queue, or returns nothing if the user may not count them.
-fn contents(connection: &Connection, queue: &Resource) -> Result<String, RequestError> {
+/// Describes the messages in a queue, or returns `None` if it is known to be empty.
+pub(super) fn contents(
+    connection: &Connection,
+    queue: &Resource,
+) -> Result<Option<String>, RequestError> {
     let all = match attributes::fetch(connection, queue, "All") {
-        Err(error) if error.is_denied() => return Ok(String::new()),
-        Err(error) if error.is_transient() => {
-            return Ok(", whose messages cannot be counted at the moment".to_owned());
-        }
+        Err(error) if error.is_denied() || error.is_transient() => Pairs::new(),
         result => result?,
     };
-    let [visible, in_flight, delayed] = ["", "NotVisible", "Delayed"].map(|suffix| {
+    let counts = ["", "NotVisible", "Delayed"].map(|suffix| {
         let number = all.get(&format!("ApproximateNumberOfMessages{suffix}"));
-        number.and_then(|it| it.parse().ok()).unwrap_or(0_usize)
+        number.and_then(|it| it.parse::<usize>().ok())
     });
-    Ok(format!(
-        ", which holds {} ({visible} visible, {in_flight} in flight, {delayed} delayed)",
-        count(visible + in_flight + delayed, "message")
-    ))
+    Ok(match counts {
+        [Some(0), Some(0), Some(0)] => None,
+        [Some(visible), Some(in_flight), Some(delayed)] => Some(format!(
+            "which holds {} ({visible} visible, {in_flight} in flight, {delayed} delayed)",
+            count(visible + in_flight + delayed, "message")
+        )),
+        _ => Some("whose messages cannot be counted".to_owned()),
+    })
+}
+
+/// Describes the queues and subscriptions whose messages would have nowhere to go.
+fn dependents(connection: &Connection, queue: &Resource) -> Vec<String> {
+    let sources = redrive::sources(connection, queue)
+        .unwrap_or_default()
+        .len();
+    let links = (connection.admin()).and_then(|it| it.get(&queue.path("/links"), TIMEOUT));
+    let subscriptions = links.map_or(0, |it: QueueLinks| {
+        it.subscriptions.len() + it.dead_letter_subscriptions.len()
+    });
+    let groups = [
+        (sources, "queue", "a dead-letter queue"),
+        (subscriptions, "subscription", "its queue"),
+    ];
+    let affected = groups.into_iter().filter(|group| group.0 > 0);
+    let describe =
+        |(number, noun, what)| format!("and leave {} without {what}", count(number, noun));
+    affected.map(describe).collect()
 }

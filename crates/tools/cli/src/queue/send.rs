@@ -4,7 +4,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use squorum_client::RequestError;
 use squorum_client::output::{Output, count};
-use squorum_types::duration::parse_seconds;
+use squorum_types::duration::seconds_within;
 
 use crate::bodies::{Bodies, BodyArguments, send_lines};
 use crate::connection::Connection;
@@ -30,7 +30,7 @@ pub(super) struct SendArguments {
     message: OutgoingArguments,
 
     /// Time before the message becomes visible, up to 15m [default: the queue's delay]
-    #[arg(long, value_name = "DURATION", value_parser = parse_seconds)]
+    #[arg(long, value_name = "DURATION", value_parser = seconds_within(0, 900))]
     delay: Option<u32>,
 }
 

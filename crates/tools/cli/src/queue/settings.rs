@@ -3,16 +3,19 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use clap::Args;
+use clap::{Args, value_parser};
 use serde_json::{Value, json};
-use squorum_client::RequestError;
+use squorum_client::confirm::ConfirmArguments;
 use squorum_client::output::{Output, say};
-use squorum_types::duration::parse_seconds;
+use squorum_client::reference::Kind;
+use squorum_client::{RequestError, policy};
+use squorum_types::duration::seconds_within;
+use squorum_types::limits::{MAXIMUM_MESSAGE_BYTES, RECEIVES_BEFORE_DEAD_LETTER};
 
 use super::control_flags::ControlArguments;
-use super::{attributes, controls};
+use super::{attributes, controls, retention};
 use crate::connection::Connection;
-use crate::input::{file_or_stdin, parse_pair};
+use crate::input::{self, parse_pair};
 use crate::reference::QueueNameArguments;
 use crate::resource::Resource;
 
@@ -29,32 +32,35 @@ Examples:
 #[derive(Debug, Args)]
 pub(super) struct SettingsArguments {
     /// Time for which a received message stays hidden, such as 30s or 5m, up to 12h
-    #[arg(long, value_name = "DURATION", value_parser = parse_seconds, help_heading = HEADING)]
+    #[arg(long, value_name = "DURATION", value_parser = seconds_within(0, 43_200), help_heading = HEADING)]
     visibility_timeout: Option<u32>,
 
     /// Time after which a message expires, from 1m to 14d
-    #[arg(long, value_name = "DURATION", value_parser = parse_seconds, help_heading = HEADING)]
+    #[arg(long, value_name = "DURATION", value_parser = seconds_within(60, 1_209_600), help_heading = HEADING)]
     retention: Option<u32>,
 
     /// Time before a new message becomes visible, up to 15m
-    #[arg(long, value_name = "DURATION", value_parser = parse_seconds, help_heading = HEADING)]
+    #[arg(long, value_name = "DURATION", value_parser = seconds_within(0, 900), help_heading = HEADING)]
     delay: Option<u32>,
 
     /// Time for which a receive request waits for a message, up to 20s
-    #[arg(long, value_name = "DURATION", value_parser = parse_seconds, help_heading = HEADING)]
+    #[arg(long, value_name = "DURATION", value_parser = seconds_within(0, 20), help_heading = HEADING)]
     receive_wait: Option<u32>,
 
     /// Maximum size of a message
     #[arg(long, value_name = "BYTES", help_heading = HEADING)]
+    #[arg(value_parser = value_parser!(u32).range(MAXIMUM_MESSAGE_BYTES))]
     max_message_size: Option<u32>,
 
-    /// Existing queue that takes the messages that were received too many times
+    /// Queue that takes the messages that were received too many times. If it does not exist, it is
+    /// created with a retention period of 14 days
     #[arg(long, value_name = "QUEUE", help_heading = HEADING)]
     dead_letter_queue: Option<String>,
 
     /// Number of receives before a message moves to the dead-letter queue [default: the current
     /// number, or 5]
     #[arg(long, value_name = "N", help_heading = HEADING)]
+    #[arg(value_parser = value_parser!(u32).range(RECEIVES_BEFORE_DEAD_LETTER))]
     max_receives: Option<u32>,
 
     /// Deduplicate the messages of a FIFO queue by their bodies
@@ -82,7 +88,7 @@ impl SettingsArguments {
     ) -> Result<BTreeMap<String, String>, RequestError> {
         let number = |value: Option<u32>| value.map(|it| it.to_string());
         let deduplication = self.content_based_deduplication.map(|it| it.to_string());
-        let policy = self.policy.as_deref().map(file_or_stdin).transpose()?;
+        let policy = self.policy.as_deref().map(input::document).transpose()?;
         let flags = [
             ("VisibilityTimeout", number(self.visibility_timeout)),
             ("MessageRetentionPeriod", number(self.retention)),
@@ -105,6 +111,8 @@ impl SettingsArguments {
                 )));
             }
         }
+        let policy = all.get("Policy").map_or("", String::as_str);
+        policy::check(policy, Kind::Queue).map_err(RequestError::Other)?;
         let redrive = all.get("RedrivePolicy").map(|it| serde_json::from_str(it));
         let redrive: Value = redrive.and_then(Result::ok).unwrap_or_default();
         if redrive["deadLetterTargetArn"] == queue.arn() {
@@ -139,24 +147,6 @@ impl SettingsArguments {
         }
         Ok(Some(policy.to_string()))
     }
-
-    /// Adds a next step to the error for a dead-letter queue that does not exist.
-    pub(super) fn explain(
-        &self,
-        connection: &Connection,
-        queue: &Resource,
-        error: RequestError,
-    ) -> RequestError {
-        let target = self.dead_letter_queue.as_ref();
-        let target = target.filter(|_| error.mentions("target does not exist"));
-        match target.and_then(|target| queue.neighbor(connection, target).ok()) {
-            Some(target) => RequestError::Other(format!(
-                "the dead-letter queue {target} does not exist; create it with \
-                     `squorum queue create {target} --retention 14d`"
-            )),
-            None => error,
-        }
-    }
 }
 
 #[derive(Debug, Args)]
@@ -174,6 +164,9 @@ pub(super) struct SetArguments {
 
     #[command(flatten)]
     controls: ControlArguments,
+
+    #[command(flatten)]
+    confirm: ConfirmArguments,
 }
 
 pub(super) fn run(
@@ -195,10 +188,15 @@ pub(super) fn run(
         let problem = "no attribute was given; run `squorum queue set --help` to see the flags";
         return Err(RequestError::other(problem));
     }
+    let loss = || retention::loss(connection, &queue, &changes);
+    retention::check_sources(connection, &queue, &changes)?;
+    arguments
+        .confirm
+        .ask(&connection.flags, &queue.name, loss)?;
+    retention::prepare_dead_letter_queue(connection, &queue, &changes, true)?;
     let (mut document, mut lines) = (json!({"Attributes": changes}), Vec::new());
     if !changes.is_empty() {
-        let result = connection.on_queue::<Value>(&queue, "SetQueueAttributes", document.clone());
-        result.map_err(|error| settings.explain(connection, &queue, error))?;
+        connection.on_queue::<Value>(&queue, "SetQueueAttributes", document.clone())?;
         let names = Vec::from_iter(changes.into_keys()).join(", ");
         lines.push(format!("Changed {names} of {queue}."));
     }

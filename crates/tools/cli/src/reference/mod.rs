@@ -34,7 +34,8 @@ impl QueueNameArguments {
 
     pub(crate) fn resolve(&self, connection: &Connection) -> Result<Resource, RequestError> {
         let reference = self.scope.parse(Kind::Queue, &self.queue)?;
-        let lacks_region = url::lacks_region(&self.queue, &reference);
+        connection.check_reference(&reference)?;
+        let lacks_region = url::lacks_region(&reference);
         let account = connection.own_account()?;
         let queue = complete(Kind::Queue, reference, account, defaults::region());
         match lacks_region {
@@ -129,8 +130,9 @@ impl ScopeArguments {
         read: impl Fn(&Resource) -> Result<T, RequestError>,
     ) -> Result<Result<T, Resource>, RequestError> {
         let (reference, account) = (self.parse(kind, text)?, defaults::account(admin)?);
+        admin.check_reference(&reference)?;
         let mut resource = complete(kind, reference.clone(), account, defaults::region());
-        if url::lacks_region(text, &reference) {
+        if url::lacks_region(&reference) {
             resource = url::locate_for_reading(admin, resource);
         }
         match read(&resource) {
@@ -157,7 +159,8 @@ impl Resource {
         text: &str,
     ) -> Result<Resource, RequestError> {
         let reference = Reference::parse(Kind::Queue, text).map_err(RequestError::other)?;
-        let lacks_region = url::lacks_region(text, &reference);
+        connection.check_reference(&reference)?;
+        let lacks_region = url::lacks_region(&reference);
         let queue = Resource {
             kind: Kind::Queue,
             account: reference.account.unwrap_or_else(|| self.account.clone()),

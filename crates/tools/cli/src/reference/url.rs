@@ -13,17 +13,14 @@ use squorum_client::transport::TIMEOUT;
 use crate::connection::Connection;
 use crate::resource::Resource;
 
-/// Returns `true` if `text`, which was parsed into `reference`, is a URL of an unknown region.
-pub(super) fn lacks_region(text: &str, reference: &Reference) -> bool {
-    text.contains("://") && reference.region.is_none()
+/// Returns `true` for a URL of an unknown region.
+pub(super) fn lacks_region(reference: &Reference) -> bool {
+    reference.origin.is_some() && reference.region.is_none()
 }
 
 /// Returns the only queue that has the account and name of `assumed`, or `assumed` if there is none.
 pub(super) fn locate(connection: &Connection, assumed: Resource) -> Result<Resource, RequestError> {
-    let found = match connection.uses_admin_port() {
-        true => in_all_regions(&connection.admin, &assumed),
-        false => Err(RequestError::other("--endpoint-url is set")),
-    };
+    let found = (connection.admin()).and_then(|admin| in_all_regions(admin, &assumed));
     let found = found.map_err(|error| {
         RequestError::Other(format!(
             "the URL does not include a region, so name the queue as {}/REGION/{} or by its ARN; \

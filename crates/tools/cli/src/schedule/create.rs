@@ -200,7 +200,7 @@ impl CreateArguments {
 
 fn needs_role(connection: &Connection, schedule: &Resource) -> Result<bool, RequestError> {
     if connection.uses_admin_port() {
-        return Ok(connection.admin.session()?.authentication == AuthenticationMode::Enabled);
+        return Ok(connection.admin()?.session()?.authentication == AuthenticationMode::Enabled);
     }
     // The SQS port does not report the mode, but its IAM API is unavailable without root keys.
     let parameters = [("RoleName", DEFAULT_SCHEDULE_ROLE)];

@@ -48,6 +48,7 @@ pub(super) fn list(
         account: None,
         region: None,
         name: String::new(),
+        origin: None,
     };
     let Resource {
         account, region, ..

@@ -11,12 +11,12 @@ use hyper::Method;
 use serde_json::{Value, json};
 use squorum_client::RequestError;
 use squorum_client::aws::client_token;
+use squorum_client::confirm::ConfirmArguments;
 use squorum_client::output::{Output, OutputArguments, print_result};
 use squorum_client::reference::{Kind, Reference};
 use squorum_schedules::{DEFAULT_GROUP, GroupArn, ScheduleArn};
 use squorum_types::AccountId;
 
-use crate::confirm::ConfirmArguments;
 use crate::connection::Connection;
 use crate::quorum;
 use crate::reference::ScopeArguments;
@@ -75,14 +75,17 @@ struct DeleteArguments {
 }
 
 pub(crate) fn run(arguments: &ScheduleArguments) -> ExitCode {
+    print_result(execute(arguments).map_err(|error| quorum::explain(&arguments.connection, error)))
+}
+
+fn execute(arguments: &ScheduleArguments) -> Result<String, RequestError> {
     let (connection, output) = (&arguments.connection, arguments.format.output);
-    let result = match &arguments.command {
-        ScheduleCommand::List(arguments) => inspect::list(&connection.admin, arguments, output),
-        ScheduleCommand::Show(arguments) => inspect::show(&connection.admin, arguments, output),
+    match &arguments.command {
+        ScheduleCommand::List(arguments) => inspect::list(connection.admin()?, arguments, output),
+        ScheduleCommand::Show(arguments) => inspect::show(connection.admin()?, arguments, output),
         ScheduleCommand::Create(arguments) => create::run(connection, arguments, output),
         ScheduleCommand::Delete(arguments) => delete(connection, arguments, output),
-    };
-    print_result(result.map_err(|error| quorum::explain(connection, error)))
+    }
 }
 
 impl NameArguments {
@@ -131,8 +134,10 @@ fn delete(
     output: Output,
 ) -> Result<String, RequestError> {
     let (arn, schedule) = arguments.name.resolve(connection.own_account()?)?;
-    let effect = || Ok(format!("delete the schedule {schedule}"));
-    arguments.confirm.ask(&schedule, effect)?;
+    let effect = || Ok(Some(format!("delete the schedule {schedule}")));
+    arguments
+        .confirm
+        .ask(&connection.flags, &schedule.name, effect)?;
     let (name, group, token) = (arn.name(), arn.group.name(), client_token());
     let path = format!("/schedules/{name}?groupName={group}&clientToken={token}");
     let deleted = connection.call(&schedule, "DeleteSchedule", async |client| {

@@ -12,7 +12,8 @@ use clap::Args;
 use serde::de::DeserializeOwned;
 use squorum_admin_api::status::{ClusterHealth, ClusterStatus, Finding, FindingKind};
 use squorum_client::admin::AdminClient;
-use squorum_client::output::{Output, OutputArguments, render, write};
+use squorum_client::connection::ConnectionArguments;
+use squorum_client::output::{Output, OutputArguments, render, report_error, write};
 use squorum_client::{CREDENTIALS_HINT, RequestError};
 
 pub(crate) use self::cluster_table::bytes as format_bytes;
@@ -33,7 +34,7 @@ Exit codes:
 #[command(mut_group("ScopeArguments", |group| group.requires("queue")))]
 pub struct StatusArguments {
     #[command(flatten)]
-    admin: AdminClient,
+    connection: ConnectionArguments,
 
     #[command(flatten)]
     format: OutputArguments,
@@ -90,9 +91,16 @@ impl From<Condition> for ExitCode {
 }
 
 pub(crate) fn run(arguments: &StatusArguments) -> ExitCode {
+    let admin = match arguments.connection.unverified_admin() {
+        Ok(admin) => admin,
+        Err(error) => {
+            report_error(error);
+            return Condition::Unavailable.into();
+        }
+    };
     let (text, condition) = match &arguments.queue {
-        Some(name) => queue::report(arguments, name),
-        None => report(arguments),
+        Some(name) => queue::report(&admin, arguments, name),
+        None => report(&admin, arguments),
     };
 
     // Ignore write errors such as a closed pipe, because the exit code must reflect only the health
@@ -106,16 +114,16 @@ pub(crate) fn fetch(admin: &AdminClient) -> Result<ClusterStatus, RequestError> 
     admin.get("/status", TIMEOUT)
 }
 
-fn report(arguments: &StatusArguments) -> (String, Condition) {
-    let (body, status) = match get_with_body::<ClusterStatus>(&arguments.admin, "/status") {
+fn report(admin: &AdminClient, arguments: &StatusArguments) -> (String, Condition) {
+    let (body, status) = match get_with_body::<ClusterStatus>(admin, "/status") {
         Ok(response) => response,
         Err(error @ (RequestError::Rejected { status: 503, .. } | RequestError::TimedOut(..))) => {
-            return match quorum::not_ready_reason(&arguments.admin) {
-                Some(reason) => unverified_report(arguments, &reason),
-                None => failure_report(arguments, &error),
+            return match quorum::not_ready_reason(admin) {
+                Some(reason) => unverified_report(admin, arguments, &reason),
+                None => failure_report(admin, arguments, &error),
             };
         }
-        Err(error) => return failure_report(arguments, &error),
+        Err(error) => return failure_report(admin, arguments, &error),
     };
     let text = match arguments.format.output {
         Output::Text if arguments.all => render(&status, cluster_table::format_all),
@@ -139,7 +147,11 @@ fn get_with_body<T: DeserializeOwned>(
 
 /// Builds the report for a node that cannot verify the caller's access key, because it cannot confirm
 /// that the key is still valid. `reason` comes from the node's readiness check.
-fn unverified_report(arguments: &StatusArguments, reason: &str) -> (String, Condition) {
+fn unverified_report(
+    admin: &AdminClient,
+    arguments: &StatusArguments,
+    reason: &str,
+) -> (String, Condition) {
     let (kind, advice) = match quorum::means_lost(reason) {
         true => (
             FindingKind::NoQuorum,
@@ -168,7 +180,7 @@ fn unverified_report(arguments: &StatusArguments, reason: &str) -> (String, Cond
     };
     let text = match arguments.format.output {
         Output::Text => render(&status, |status| {
-            let (label, address) = (Condition::Unavailable.label(), arguments.admin.address());
+            let (label, address) = (Condition::Unavailable.label(), admin.address());
             let findings = findings::format(&status.findings);
             format!("{label}: the node at {address} cannot serve requests.\n{findings}")
         }),
@@ -178,8 +190,12 @@ fn unverified_report(arguments: &StatusArguments, reason: &str) -> (String, Cond
 }
 
 /// Builds the report for a status request that failed.
-fn failure_report(arguments: &StatusArguments, error: &RequestError) -> (String, Condition) {
-    let address = arguments.admin.address();
+fn failure_report(
+    admin: &AdminClient,
+    arguments: &StatusArguments,
+    error: &RequestError,
+) -> (String, Condition) {
+    let address = admin.address();
     let (summary, next_step) = match error {
         RequestError::Unauthenticated(_) => (
             format!("{address} requires authentication"),

@@ -1,7 +1,8 @@
 //! `squorum status --queue`: shows the shard and leader of each partition of a queue.
 
 use squorum_admin_api::QueueLocation;
-use squorum_client::output::{Output, complain, count, render};
+use squorum_client::admin::AdminClient;
+use squorum_client::output::{Output, count, render, report_error};
 use squorum_client::reference::Kind;
 use squorum_client::{RequestError, table};
 
@@ -9,8 +10,11 @@ use super::{Condition, StatusArguments, failure_report, get_with_body};
 use crate::node_names::NodeNames;
 use crate::resource::Resource;
 
-pub(super) fn report(arguments: &StatusArguments, name: &str) -> (String, Condition) {
-    let admin = &arguments.admin;
+pub(super) fn report(
+    admin: &AdminClient,
+    arguments: &StatusArguments,
+    name: &str,
+) -> (String, Condition) {
     let locate = |queue: &Resource| {
         let (name, account, region) = (&queue.name, &queue.account, &queue.region);
         let path = format!("/status/queue?name={name}&account={account}&region={region}");
@@ -24,6 +28,10 @@ pub(super) fn report(arguments: &StatusArguments, name: &str) -> (String, Condit
             };
             (text, condition(&queue))
         }
+        Ok(Err(queue)) if arguments.format.output == Output::Json => {
+            report_error(queue.missing(None));
+            (String::new(), Condition::Unavailable)
+        }
         Ok(Err(queue)) => (
             format!(
                 "Queue {} does not exist in account {} and region {}.\n",
@@ -32,10 +40,10 @@ pub(super) fn report(arguments: &StatusArguments, name: &str) -> (String, Condit
             Condition::Unavailable,
         ),
         Err(RequestError::Other(problem)) => {
-            complain(format!("squorum: {problem}"));
+            report_error(problem);
             (String::new(), Condition::Unavailable)
         }
-        Err(error) => failure_report(arguments, &error),
+        Err(error) => failure_report(admin, arguments, &error),
     }
 }
 

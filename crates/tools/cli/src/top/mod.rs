@@ -20,13 +20,14 @@ use clap::{Args, value_parser};
 use squorum_admin_api::queues::Order;
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
+use squorum_client::connection::ConnectionArguments;
 use squorum_client::output::{Output, OutputArguments, is_terminal, print_result};
-use squorum_types::duration::parse_seconds;
+use squorum_client::signals;
+use squorum_types::duration::seconds_within;
 
 use self::screen::Screen;
 use self::snapshot::Snapshot;
 use crate::resource::defaults;
-use crate::signals;
 
 /// The screen is redrawn this often, so that it follows the size of the terminal.
 const REDRAW_INTERVAL: Duration = Duration::from_millis(250);
@@ -46,7 +47,7 @@ Keys:
 #[command(after_help = AFTER_HELP)]
 pub struct TopArguments {
     #[command(flatten)]
-    admin: AdminClient,
+    connection: ConnectionArguments,
 
     #[command(flatten)]
     format: OutputArguments,
@@ -59,8 +60,8 @@ pub struct TopArguments {
     #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(1..=1_000))]
     limit: Option<u16>,
 
-    /// Time between updates, at least 1s
-    #[arg(long, value_name = "DURATION", default_value = "2s", value_parser = parse_seconds)]
+    /// Time between updates, from 1s to 24h
+    #[arg(long, value_name = "DURATION", default_value = "2s", value_parser = seconds_within(1, 86_400))]
     interval: u32,
 
     /// Print one frame and exit, as with -o json or when standard output is not a terminal
@@ -75,13 +76,17 @@ enum Event {
 }
 
 pub(crate) fn run(arguments: &TopArguments) -> ExitCode {
-    let (admin, output) = (&arguments.admin, arguments.format.output);
+    let admin = match arguments.connection.admin() {
+        Ok(admin) => admin,
+        Err(error) => return print_result(Err(error)),
+    };
+    let output = arguments.format.output;
     let is_live = !arguments.once && output == Output::Text && is_terminal();
     let limit = arguments.limit.unwrap_or(if is_live { 200 } else { 20 });
     let first =
         defaults::account(admin).and_then(|_| Snapshot::fetch(admin, arguments.order, limit));
     match first {
-        Ok(first) if is_live => watch(arguments, limit, first)
+        Ok(first) if is_live => watch(admin, arguments, limit, first)
             .unwrap_or_else(|error| print_result(Err(format!("cannot use the terminal: {error}")))),
         first => print_result(first.and_then(|snapshot| {
             output.choose(&snapshot, || {
@@ -94,7 +99,12 @@ pub(crate) fn run(arguments: &TopArguments) -> ExitCode {
 
 /// Redraws the screen until the user quits. Requests run on another thread, so that the keys work
 /// while a node hangs.
-fn watch(arguments: &TopArguments, limit: u16, mut snapshot: Snapshot) -> io::Result<ExitCode> {
+fn watch(
+    admin: &AdminClient,
+    arguments: &TopArguments,
+    limit: u16,
+    mut snapshot: Snapshot,
+) -> io::Result<ExitCode> {
     let (sender, events) = sync_channel(EVENTS_MAX);
     let (orders, order_changes) = sync_channel(EVENTS_MAX);
     let stop = sender.clone();
@@ -105,16 +115,16 @@ fn watch(arguments: &TopArguments, limit: u16, mut snapshot: Snapshot) -> io::Re
         thread::Builder::new().spawn(move || read_keys(&keys))?;
     }
     let poller = Poller {
-        admin: arguments.admin.clone(),
+        admin: admin.clone(),
         order: arguments.order,
         limit,
-        interval: Duration::from_secs(arguments.interval.max(1).into()),
+        interval: Duration::from_secs(arguments.interval.into()),
     };
     thread::Builder::new().spawn(move || poller.run(&order_changes, &sender))?;
     let (mut fetched_at, mut failure) = (Instant::now(), None);
     loop {
         let stale = failure.as_ref().map(|error| (error, fetched_at.elapsed()));
-        let footer = frame::footer(&snapshot, arguments.admin.address());
+        let footer = frame::footer(&snapshot, admin.address());
         screen.draw(&frame::lines(&snapshot, stale), &footer)?;
         match events.recv_timeout(REDRAW_INTERVAL) {
             Ok(Event::Fetched(result)) => match *result {

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use clap::Args;
 use serde_json::json;
 use squorum_client::RequestError;
+use squorum_client::confirm::ConfirmArguments;
 use squorum_client::output::{Output, count};
 
-use crate::confirm::ConfirmArguments;
 use crate::connection::Connection;
 use crate::input::parse_pair;
 use crate::reference::TopicNameArguments;
@@ -116,8 +116,14 @@ pub(super) fn delete(
         Err(error) if error.is_denied() => "subscriptions".to_owned(),
         result => count(result?, "subscription"),
     };
-    let effect = || Ok(format!("delete the topic {topic} and its {subscriptions}"));
-    arguments.confirm.ask(&topic, effect)?;
+    let effect = || {
+        Ok(Some(format!(
+            "delete the topic {topic} and its {subscriptions}"
+        )))
+    };
+    arguments
+        .confirm
+        .ask(&connection.flags, &topic.name, effect)?;
     connection.sns(
         &topic,
         "DeleteTopic",

@@ -60,18 +60,20 @@ enum TopicCommand {
 }
 
 pub(crate) fn run(arguments: &TopicArguments) -> ExitCode {
+    print_result(execute(arguments).map_err(|error| quorum::explain(&arguments.connection, error)))
+}
+
+fn execute(arguments: &TopicArguments) -> Result<String, RequestError> {
     let (connection, output) = (&arguments.connection, arguments.format.output);
-    let admin = &connection.admin;
-    let result = match &arguments.command {
-        TopicCommand::List => list(admin, output),
-        TopicCommand::Show(arguments) => show(admin, arguments, output),
+    match &arguments.command {
+        TopicCommand::List => list(connection.admin()?, output),
+        TopicCommand::Show(arguments) => show(connection.admin()?, arguments, output),
         TopicCommand::Create(arguments) => manage::create(connection, arguments, output),
         TopicCommand::Subscribe(arguments) => subscribe::subscribe(connection, arguments, output),
         TopicCommand::Publish(arguments) => publish::run(connection, arguments, output),
         TopicCommand::Unsubscribe(it) => subscribe::unsubscribe(connection, it, output),
         TopicCommand::Delete(arguments) => manage::delete(connection, arguments, output),
-    };
-    print_result(result.map_err(|error| quorum::explain(connection, error)))
+    }
 }
 
 fn list(admin: &AdminClient, output: Output) -> Result<String, RequestError> {

@@ -3,7 +3,6 @@
 use clap::Args;
 use serde_json::json;
 use squorum_admin_api::topic_match::TopicMatches;
-use squorum_client::admin::AdminClient;
 use squorum_client::output::{Output, complain, count, render};
 use squorum_client::transport::TIMEOUT;
 use squorum_client::{RequestError, table};
@@ -63,7 +62,7 @@ pub(super) fn run(
     };
     let id = (!arguments.dry_run).then(|| publish(connection, &topic, &body, arguments));
     let id = id.transpose()?;
-    let matches = match find_matches(&connection.admin, &topic, &body, &arguments.message) {
+    let matches = match find_matches(connection, &topic, &body, &arguments.message) {
         // A publisher does not need the permission to see subscriptions.
         Err(error) if id.is_some() => {
             complain(format!(
@@ -121,11 +120,12 @@ fn publish(
 }
 
 fn find_matches(
-    admin: &AdminClient,
+    connection: &Connection,
     topic: &Resource,
     body: &str,
     message: &OutgoingArguments,
 ) -> Result<TopicMatches, RequestError> {
+    let admin = connection.admin()?;
     let request = json!({"message": body, "attributes": message.attributes()});
     let matches = admin.post(&topic.path("/match"), &request, TIMEOUT);
     matches.map_err(|error| match error {

@@ -190,7 +190,11 @@ fn grant(connection: &Connection, topic: &Resource, queue: &Resource) -> Result<
 
 /// Returns the reason that a new subscription does not work, if the user may see the topic.
 fn delivery_problem(connection: &Connection, topic: &Resource, arn: &str) -> Option<String> {
-    let details: TopicDetails = connection.admin.get(&topic.path(""), TIMEOUT).ok()?;
+    let details: TopicDetails = connection
+        .admin()
+        .ok()?
+        .get(&topic.path(""), TIMEOUT)
+        .ok()?;
     let problem = details
         .subscriptions
         .iter()

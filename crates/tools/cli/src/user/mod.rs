@@ -20,16 +20,11 @@ use std::convert::Infallible;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use squorum_aws_client::variable;
-use squorum_client::admin::AdminUrl;
+use squorum_client::connection::ConnectionArguments;
 use squorum_client::output::{OutputArguments, print_result};
-use squorum_client::transport::{
-    CONNECTION_HEADING, TlsArguments, default_endpoint, parse_endpoint,
-};
-use squorum_client::{Address, RequestError};
 
 use self::add::AddArguments;
-use self::requests::{Iam, IamError, Port};
+use self::requests::{Iam, IamError};
 
 const AFTER_HELP: &str = "\
 These commands require an access key with IAM permissions, such as a root access key from `squorum secure`.
@@ -46,18 +41,8 @@ To rotate a user's access key without interrupting clients:
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub struct UserArguments {
-    /// URL of a node's SQS port [default: --admin, AWS_ENDPOINT_URL, SQUORUM_ADMIN,
-    /// AWS_ENDPOINT_URL_SQS, or http://localhost:9324]
-    #[arg(long, global = true, value_name = "URL", value_parser = parse_endpoint)]
-    #[arg(help_heading = CONNECTION_HEADING)]
-    endpoint_url: Option<Address>,
-
-    /// URL of a node's admin port
-    #[arg(long, global = true, value_name = "URL", help_heading = CONNECTION_HEADING)]
-    admin: Option<AdminUrl>,
-
     #[command(flatten)]
-    tls: TlsArguments,
+    connection: ConnectionArguments,
 
     #[command(subcommand)]
     command: UserCommand,
@@ -106,31 +91,6 @@ enum UserCommand {
     },
 }
 
-impl UserArguments {
-    /// Returns the ports to call. A later one is used if the earlier one does not serve IAM.
-    fn ports(&self) -> Result<Vec<Port>, RequestError> {
-        let invalid = |name, problem| RequestError::Other(format!("{name} {problem}"));
-        let default = || default_endpoint().map_err(RequestError::Other);
-        Ok(match (&self.endpoint_url, &self.admin) {
-            (Some(address), _) => vec![Port::Sqs(address.clone())],
-            (None, Some(AdminUrl(address))) => vec![Port::Admin(address.clone())],
-            (None, None) => match (variable("AWS_ENDPOINT_URL"), variable("SQUORUM_ADMIN")) {
-                (None, Some(url)) => {
-                    let malformed = |_| invalid("SQUORUM_ADMIN", "must be a URL");
-                    let AdminUrl(address) = url.parse().map_err(malformed)?;
-                    vec![Port::Admin(address), Port::Sqs(default()?)]
-                }
-                (Some(url), _) => {
-                    let address =
-                        parse_endpoint(&url).map_err(|it| invalid("AWS_ENDPOINT_URL", it));
-                    vec![Port::Sqs(address?)]
-                }
-                (None, None) => vec![Port::Sqs(default()?)],
-            },
-        })
-    }
-}
-
 /// Accepts the name or the ARN of a user.
 fn user_name(text: &str) -> Result<String, Infallible> {
     let path = text
@@ -145,7 +105,7 @@ pub(crate) fn run(arguments: &UserArguments) -> ExitCode {
 }
 
 fn execute(arguments: &UserArguments) -> Result<String, IamError> {
-    let iam = Iam::new(arguments.ports()?, arguments.tls.clone())?;
+    let iam = Iam::new(&arguments.connection)?;
     match &arguments.command {
         UserCommand::Add(arguments) => add::add(&iam, arguments).map(|()| String::new()),
         UserCommand::List(format) => list::list(&iam, format.output),

@@ -1,10 +1,12 @@
 //! The IAM requests of `squorum user`, and the errors of its subcommands.
 
+use std::path::PathBuf;
+
 use squorum_admin_api::session::AWS_PATH;
-use squorum_client::admin::sts_address;
 use squorum_client::aws::{CallError, Client, Element, Service};
+use squorum_client::connection::ConnectionArguments;
 use squorum_client::credentials::{CredentialsError, Signer};
-use squorum_client::transport::{TlsArguments, while_throttled};
+use squorum_client::transport::while_throttled;
 use squorum_client::{Address, RequestError};
 use thiserror::Error;
 
@@ -59,30 +61,32 @@ impl IamError {
     }
 }
 
-/// A port that serves the IAM API.
-#[derive(Debug)]
-pub(super) enum Port {
-    Sqs(Address),
-    Admin(Address),
-}
-
 #[derive(Debug)]
 pub(super) struct Iam {
-    ports: Vec<Port>,
-    tls: TlsArguments,
+    address: Address,
+    path: &'static str,
+    ca: Option<PathBuf>,
     signer: Signer,
 }
 
 impl Iam {
-    /// `ports` must not be empty.
-    pub(super) fn new(ports: Vec<Port>, tls: TlsArguments) -> Result<Iam, IamError> {
-        let sts = match &ports[0] {
-            Port::Sqs(address) => address.clone(),
-            Port::Admin(address) => sts_address(address),
+    /// Uses the SQS port if it can be found, because the admin port may not serve the IAM API.
+    pub(super) fn new(connection: &ConnectionArguments) -> Result<Iam, IamError> {
+        let ca = connection.ca_file();
+        let (address, path, signer) = match connection.endpoint() {
+            Ok(address) => (address.clone(), "/", Signer::load(&address, ca.as_deref())?),
+            Err(_) => {
+                let admin = connection.admin()?;
+                (admin.address().clone(), AWS_PATH, admin.signer()?)
+            }
         };
-        let signer =
-            Signer::load(&sts, tls.ca_file().as_deref())?.ok_or(IamError::NoCredentials)?;
-        Ok(Iam { ports, tls, signer })
+        let signer = signer.ok_or(IamError::NoCredentials)?;
+        Ok(Iam {
+            address,
+            path,
+            ca,
+            signer,
+        })
     }
 
     /// Calls an IAM action and returns its result, which is empty if the action has no result.
@@ -98,22 +102,15 @@ impl Iam {
     }
 
     fn call_once(&self, action: &str, parameters: &[(&str, &str)]) -> Result<Element, IamError> {
-        for port in &self.ports {
-            let (address, path) = match port {
-                Port::Sqs(address) => (address, "/"),
-                Port::Admin(address) => (address, AWS_PATH),
-            };
-            let query =
-                async |client: &Client| client.query(Service::Iam, action, parameters).await;
-            match call_node(address, path, &self.tls, self.signer.clone(), query) {
-                Err(CallError::Status {
-                    status: 401 | 404 | 405,
-                    ..
-                }) if path == AWS_PATH => {}
-                result => return Ok(result.map_err(|error| error.at(address))?),
-            }
+        let (ca, signer) = (self.ca.clone(), self.signer.clone());
+        let query = async |client: &Client| client.query(Service::Iam, action, parameters).await;
+        match call_node(&self.address, self.path, ca, signer, query) {
+            Err(CallError::Status {
+                status: 401 | 404 | 405,
+                ..
+            }) if self.path == AWS_PATH => Err(IamError::NotOnAdminPort),
+            result => Ok(result.map_err(|error| error.at(&self.address))?),
         }
-        Err(IamError::NotOnAdminPort)
     }
 
     /// Calls a paginated action and returns all items. `name` is the response field that contains

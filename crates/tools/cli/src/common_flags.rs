@@ -1,57 +1,67 @@
-//! Allows connection flags to precede the subcommand, as in `squorum --admin URL status`.
+//! Makes the flags that the commands share behave alike everywhere.
 //!
-//! These flags cannot be global options of the root command, because `serve` and `bench` would then
-//! inherit them. Instead, each command declares the flags that it supports, and the command line is
-//! reordered before it is parsed.
+//! They cannot be global options of the root command, because `serve` would then inherit them.
 
 use std::ffi::OsString;
 
-use clap::Subcommand;
-
-use crate::Command;
+use clap::{Arg, ArgAction, Command};
 
 /// The connection flags, each of which takes one value.
-const FLAGS: [&str; 4] = ["--admin", "--ca", "--data-dir", "--endpoint-url"];
+const FLAGS: [&str; 5] = [
+    "--admin",
+    "--ca",
+    "--data-dir",
+    "--endpoint-url",
+    "--profile",
+];
 
-/// The command whose own subcommands declare the flags, because they support different ones.
-const NESTED: &str = "function";
+/// The commands that run or describe a node, whose `--data-dir` has another meaning.
+const NODE_COMMANDS: [&str; 2] = ["serve", "config"];
 
-/// The commands in other crates that take connection flags.
-const OTHER_CLIENTS: [&str; 2] = ["apply", "export"];
-
-/// Reorders the command line so that any connection flags come after the subcommand.
-///
-/// The first argument must be the name of the binary. The `serve`, `config` and `bench` commands
-/// are left unchanged.
+/// Allows connection flags to precede the subcommand, as in `squorum --admin URL status`, by moving
+/// them behind it. The first argument must be the name of the binary.
 pub fn move_connection_flags(
-    root: &clap::Command,
+    root: &Command,
     arguments: impl IntoIterator<Item = OsString>,
 ) -> Vec<OsString> {
     let mut arguments = Vec::from_iter(arguments);
-    let (mut start, mut index) = (1, 1);
-    while let Some(word) = arguments.get(index) {
-        let word = word.to_string_lossy().into_owned();
+    let (mut command, mut start, mut index) = (Some(root), 1, 1);
+    while let Some(parent) = command.filter(|it| it.has_subcommands() && !has_flag(it, "admin"))
+        && let Some(word) = arguments
+            .get(index)
+            .map(|it| it.to_string_lossy().into_owned())
+    {
         match word.split_once('=') {
             Some((flag, _)) if FLAGS.contains(&flag) => index += 1,
             None if FLAGS.contains(&word.as_str()) => index += 2,
-            _ if start == 1 && word == NESTED => {
-                arguments[start..=index].rotate_right(1);
-                (start, index) = (2, index + 1);
-            }
+            _ if NODE_COMMANDS.contains(&word.as_str()) => break,
+            // An unknown subcommand is moved too, so that clap reports it rather than the flag.
             _ => {
-                // Move the flags even if we don't recognize the subcommand. If the user misspelled
-                // it, we want clap to report the misspelling rather than an unexpected flag.
-                if Command::has_subcommand(&word)
-                    || OTHER_CLIENTS.contains(&word.as_str())
-                    || root.find_subcommand(&word).is_none()
-                {
-                    arguments[start..=index].rotate_right(1);
-                }
-                break;
+                arguments[start..=index].rotate_right(1);
+                (command, start, index) = (parent.find_subcommand(&word), start + 1, index + 1);
             }
         }
     }
     arguments
+}
+
+/// Lets the commands that never ask for confirmation accept `--yes`, so that a script need not know
+/// which ones ask.
+pub fn accept_yes(command: Command) -> Command {
+    if NODE_COMMANDS.contains(&command.get_name()) || has_flag(&command, "yes") {
+        return command;
+    }
+    if command.is_subcommand_required_set() {
+        return command.mut_subcommands(accept_yes);
+    }
+    let yes = Arg::new("ignored_yes").short('y').long("yes");
+    (command.arg(yes.action(ArgAction::SetTrue).hide(true))).mut_subcommands(accept_yes)
+}
+
+fn has_flag(command: &Command, name: &str) -> bool {
+    command
+        .get_arguments()
+        .any(|it| it.get_long() == Some(name))
 }
 
 #[cfg(test)]
@@ -59,9 +69,10 @@ mod tests {
     #![allow(clippy::unwrap_used)]
 
     use clap::error::ErrorKind;
-    use clap::{ArgMatches, FromArgMatches};
+    use clap::{ArgMatches, FromArgMatches, Subcommand};
 
     use super::*;
+    use crate::Command;
 
     fn root() -> clap::Command {
         let serve = clap::Command::new("serve").arg(clap::Arg::new("dir").long("data-dir"));
