@@ -12,7 +12,6 @@ use squorum_admin_api::keys::{
     ClusterKeyKind, ClusterKeysRotated, KeyReport, KeyRotated, KeyRotation,
 };
 use squorum_client::RequestError;
-use squorum_client::confirm::ConfirmArguments;
 use squorum_client::connection::ConnectionArguments;
 use squorum_client::output::{
     Output, OutputArguments, complain, json_pretty, print_result, render,
@@ -80,9 +79,6 @@ enum KeysCommand {
         /// Rotate this account's key; existing messages remain readable
         #[arg(long, value_name = "ID", default_value = AccountId::DEFAULT, conflicts_with = "keys")]
         account: String,
-
-        #[command(flatten)]
-        confirm: ConfirmArguments,
     },
 }
 
@@ -96,17 +92,6 @@ enum RotatedKey {
     Sns,
     /// Generates the deduplication digests for new FIFO queues and topics
     Deduplication,
-}
-
-impl RotatedKey {
-    fn loss_if_revoked(self) -> Option<&'static str> {
-        match self {
-            RotatedKey::Session => Some("all temporary credentials"),
-            RotatedKey::ReceiptHandle => Some("the receipt handles of all messages in flight"),
-            RotatedKey::Sns => Some("the signatures of all earlier notifications"),
-            RotatedKey::Deduplication => None,
-        }
-    }
 }
 
 impl From<&RotatedKey> for ClusterKeyKind {
@@ -129,12 +114,9 @@ pub(crate) fn run(arguments: &KeysArguments) -> ExitCode {
         Some(KeysCommand::Rotate { keys, account, .. }) if keys.is_empty() => {
             rotate_account_key(arguments, account)
         }
-        Some(KeysCommand::Rotate {
-            keys,
-            revoke,
-            confirm,
-            ..
-        }) => rotate_cluster_keys(arguments, keys, *revoke, confirm),
+        Some(KeysCommand::Rotate { keys, revoke, .. }) => {
+            rotate_cluster_keys(arguments, keys, *revoke)
+        }
     };
     print_result(text)
 }
@@ -186,13 +168,7 @@ fn rotate_cluster_keys(
     arguments: &KeysArguments,
     keys: &[RotatedKey],
     revoke: bool,
-    confirm: &ConfirmArguments,
 ) -> Result<String, RequestError> {
-    arguments.connection.admin()?;
-    confirm.ask(&arguments.connection, "yes", || {
-        let losses = Vec::from_iter(keys.iter().filter_map(|key| key.loss_if_revoked()));
-        Ok((revoke && !losses.is_empty()).then(|| format!("invalidate {}", losses.join(" and "))))
-    })?;
     let rotation = KeyRotation {
         account: None,
         keys: keys.iter().map(ClusterKeyKind::from).collect(),
