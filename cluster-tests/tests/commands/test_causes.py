@@ -42,7 +42,7 @@ def test_two_commands_redrive_the_most_common_cause(shell, queue):
     for error, count in (("bad input", 2), ("database\n\x1b[31m is down", 3), ("no memory", 1)):
         fail(jobs, dead, error, count)
     lines = shell.run("queue", "causes", dead.name).splitlines()
-    assert lines[1].endswith(r"error: database\n\u001b[31m is down")
+    assert lines[1].endswith(r"error: database \u001b[<*> is down")
     (redrive,) = (it.partition("Redrive: squorum")[2] for it in lines if "Redrive:" in it)
     assert "Moved 3 messages" in shell.run(*shlex.split(redrive))
     wait_for(jobs, 3)

@@ -171,6 +171,17 @@ def test_an_attribute_keeps_its_line_breaks(console, scene):
     assert sorted(notes) == ["a\nb", "a\nbc"]
 
 
+def test_an_invalid_policy_is_refused_with_its_cause(console, scene):
+    queue = scene.queue("orders")
+    console.open(queue_route("orders", "settings"))
+    console.button("Edit the access policy").click()
+    console.field("Policy (JSON)").fill('{"Statement":[{"Effect":"Alow","Action":"sqs:*"}]}')
+    console.submit("Save")
+    cause = 'statement 1: Effect must be Allow or Deny, but is "Alow"'
+    expect(console.dialog.get_by_role("alert")).to_contain_text(cause)
+    assert "Policy" not in queue.attributes()
+
+
 @LONG
 def test_a_policy_without_a_statement_is_refused(console, scene):
     queue = scene.queue("orders")

@@ -58,6 +58,7 @@ def only_cause(node, dead: Queue, source: str | None) -> tuple[str, str]:
     assert group == {
         "id": cause["Id"],
         "kind": cause["Kind"],
+        "pattern": cause["Pattern"],
         "text": cause["Text"],
         "source": source,
         "count": 1,
@@ -319,3 +320,31 @@ def test_causes_and_controls_survive_a_backup_and_a_restore(start_node, reposito
     bury(source, dead, 2)
     texts = {body: it["Cause"]["Text"] for body, it in Browser(node, dead).by_body().items()}
     assert texts == {"buried": SECRET, "about to be buried": f"{SECRET} again"}
+
+
+def test_codes_separate_causes_and_data_does_not(node, source, dead):
+    frames = '  File "/app/jobs.py", line 7, in run\n    step()\n' * 40
+    codes = ["status code 404", "status code 503", "ORA-00001", "ORA-12541"]
+    codes += ["exit status 1", "exit status 137"]
+    errors = [*codes, "no user ann@example.com", "no user bob@example.org"]
+    errors += [f"Traceback (most recent call last):\n{frames}ValueError: order 7 is empty"]
+    for error in errors:
+        source.send()
+        report_error(source, error, source.receive_one(), seconds=0)
+    bury(source, dead, len(errors))
+    groups = {group["pattern"]: group["count"] for group in causes(node, dead)}
+    masked = {"no user <*>": 2, "ValueError: order <*> is empty": 1}
+    assert groups == dict.fromkeys(codes, 1) | masked
+
+
+def test_a_misspelled_error_header_is_rejected(source):
+    def add_header(request, **_):
+        request.headers["X-Squorum-Error"] = "failed"
+
+    source.send()
+    message = source.receive_one()
+    source.sqs.meta.events.register("before-sign", add_header)
+    try:
+        assert code_of(lambda: source.change(message, 0)) == "InvalidParameterValue"
+    finally:
+        source.sqs.meta.events.unregister("before-sign", add_header)

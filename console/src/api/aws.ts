@@ -16,7 +16,12 @@ export async function sqs<T = unknown>(scope: Scope, action: string, input: obje
     service: "sqs",
     region: scope.region,
     credentials: credentialsFor(scope),
-    headers: { "content-type": "application/x-amz-json-1.0", "x-amz-target": `AmazonSQS.${action}` },
+    headers: {
+      "content-type": "application/x-amz-json-1.0",
+      "x-amz-target": `AmazonSQS.${action}`,
+      // Without this header, the API stores some invalid policies, and rejects others without a cause.
+      "squorum-check-policy": "true",
+    },
     body: JSON.stringify(input),
   });
   if (reply.status === 200) return JSON.parse(reply.text || "{}");

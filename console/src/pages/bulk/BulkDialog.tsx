@@ -97,7 +97,9 @@ export function BulkDialog({ target, action }: { target: Target; action: BulkAct
             ["Queue", <Named key="queue" resource={target.queue} />],
             [
               "Cause",
-              hasCause && matches.messages[0] && <CauseOf key="cause" message={matches.messages[0]} />,
+              hasCause && matches.messages[0] && (
+                <CauseOf key="cause" message={matches.messages[0]} isGroup />
+              ),
             ],
             ["Filter", describe({ ...target.filter, cause: "" })],
             ["Messages", extent(target, matches)],

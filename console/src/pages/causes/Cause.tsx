@@ -33,7 +33,8 @@ export function Cause({ kind, text }: { kind: CauseKind; text: string }) {
   );
 }
 
-/** Shows the cause of a listed message. */
-export function CauseOf({ message }: { message: Message }) {
-  return <Cause kind={message.Cause?.Kind ?? "unknown"} text={message.Cause?.Text ?? ""} />;
+/** Shows the cause of a listed message, or the pattern of its group. */
+export function CauseOf({ message, isGroup }: { message: Message; isGroup?: boolean }) {
+  const text = (isGroup && message.Cause?.Pattern) || message.Cause?.Text;
+  return <Cause kind={message.Cause?.Kind ?? "unknown"} text={text ?? ""} />;
 }

@@ -79,7 +79,11 @@ export function CauseTable({
         </>
       ),
     },
-    { title: "Cause", class: "reason", cell: ({ kind, text }) => <Cause kind={kind} text={text} /> },
+    {
+      title: "Cause",
+      class: "reason",
+      cell: (group) => <Cause kind={group.kind} text={group.pattern || group.text} />,
+    },
     { title: "Source", class: "source", cell: ({ source }) => <Source arn={source} /> },
     {
       title: "Last failure",

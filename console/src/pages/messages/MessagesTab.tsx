@@ -113,7 +113,7 @@ export function MessagesTab({
         {filter.cause && search.messages[0] && (
           <div class="toolbar cause-filter">
             <span class="muted nowrap">Only this cause:</span>
-            <CauseOf message={search.messages[0]} />
+            <CauseOf message={search.messages[0]} isGroup />
             <a class="end nowrap" href={queueHref(queue, "causes")}>
               View all causes
             </a>

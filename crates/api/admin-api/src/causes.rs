@@ -25,6 +25,10 @@ pub struct CauseGroup {
     pub id: String,
     /// The way in which the last delivery ended.
     pub kind: CauseKind,
+    /// The error that the messages have in common, without stack frames and with `<*>` in place of
+    /// data. Like `text`, it must be escaped.
+    #[serde(default)]
+    pub pattern: String,
     /// The error of the most recent message. Empty if no error was reported. The text comes from a
     /// consumer or an endpoint, so escape it before displaying it.
     pub text: String,
@@ -48,6 +52,9 @@ pub struct Cause {
     pub id: String,
     /// The way in which the last delivery ended.
     pub kind: CauseKind,
+    /// The pattern of that group.
+    #[serde(default)]
+    pub pattern: String,
     /// The error, up to 1 KiB long. Empty if no error was reported. The text comes from a consumer
     /// or an endpoint, so escape it before displaying it.
     pub text: String,

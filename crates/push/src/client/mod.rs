@@ -17,7 +17,6 @@ use hyper::body::Incoming;
 use hyper_util::client::legacy::Client;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
 use squorum_functions::EndpointUrl;
-use squorum_types::cause::TEXT_BYTES_MAX;
 use thiserror::Error;
 use tokio::time::timeout;
 
@@ -30,6 +29,8 @@ const IDLE_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// Limits on reading a body whose start suffices. We read the rest only to reuse the connection.
 const IGNORED_BYTES_MAX: usize = 64 * 1024;
 const IGNORED_TIMEOUT: Duration = Duration::from_millis(250);
+/// Number of bytes of a response from which a cause is taken. A traceback can end with its exception.
+pub(crate) const QUOTED_BYTES_MAX: usize = 16 * 1024;
 
 /// Sends HTTP requests. The simulation replaces the network through this trait.
 pub trait Transport: Send + Sync + 'static {
@@ -130,7 +131,7 @@ async fn read_start(mut body: Incoming) -> Bytes {
         {
             let data = frame.into_data().unwrap_or_default();
             length += data.len();
-            start.extend(data.iter().take(TEXT_BYTES_MAX - start.len()));
+            start.extend(data.iter().take(QUOTED_BYTES_MAX - start.len()));
         }
     };
     let _ = timeout(IGNORED_TIMEOUT, read).await;

@@ -9,9 +9,10 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::{HeaderMap, StatusCode};
 use squorum_functions::CallResult;
-use squorum_types::cause::{TEXT_BYTES_MAX, truncate};
+use squorum_types::cause::truncate;
 
 pub(crate) use self::remote::RemoteFunction;
+use crate::client::QUOTED_BYTES_MAX;
 
 /// Lambda's limit on the size of an event and of a response.
 pub const PAYLOAD_BYTES_MAX: usize = 6 * 1024 * 1024;
@@ -86,10 +87,10 @@ impl Failure {
 
     /// Adds the start of a response, or the message of an error, to the text of the cause.
     pub(crate) fn quoting(reason: String, response: &[u8]) -> Failure {
-        let start = String::from_utf8_lossy(&response[..response.len().min(TEXT_BYTES_MAX)]);
-        let start = Some(start.trim()).filter(|it| !it.is_empty());
+        let text = String::from_utf8_lossy(&response[..response.len().min(QUOTED_BYTES_MAX)]);
+        let start = Some(text.trim()).filter(|it| !it.is_empty());
         Failure {
-            details: start.map(|start| format!("{reason}: {start}")),
+            details: start.map(|start| truncate(&format!("{reason}: {start}")).to_owned()),
             reason,
         }
     }

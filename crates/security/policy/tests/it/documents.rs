@@ -222,3 +222,24 @@ fn principals_and_public_statements_are_reported() {
     assert_eq!(policy.public_statements(), expected);
     assert_eq!(policy.principals(), [OWNER, user]);
 }
+
+#[test]
+fn a_check_names_the_statement_and_the_cause() {
+    let valid = r#""Effect":"Allow","Action":"sqs:*""#;
+    for (statement, cause) in [
+        (r#""Action":"sqs:*""#.to_owned(), "Effect is missing"),
+        (r#""Effect":"Alow""#.to_owned(), r#"but is "Alow""#),
+        (format!(r#"{valid},"Resources":"*""#), r#""Resources""#),
+        (format!(r#"{valid},"Resource":5"#), "but found 5"),
+        (format!(r#"{valid},"Principal":"bob""#), r#""AWS": "bob""#),
+        (format!(r#"{valid},"Condition":{{"Is":{{}}}}"#), r#""Is""#),
+        (format!("{valid},{valid}"), r#""Effect" appears twice"#),
+    ] {
+        let text = format!(r#"{{"Statement":[{{{valid}}},{{{statement}}}]}}"#);
+        let error = Policy::check(&text, PolicyKind::Resource).unwrap_err();
+        assert!(error.starts_with("statement 2: "), "{error}");
+        assert!(error.contains(cause), "{error}");
+    }
+    let error = Policy::check("{\n,", PolicyKind::Resource).unwrap_err();
+    assert!(error.contains("line 2"), "{error}");
+}

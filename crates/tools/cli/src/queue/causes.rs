@@ -157,13 +157,19 @@ fn row(group: &CauseGroup, now: Timestamp) -> [String; 6] {
         let age = at_ms.map(|at_ms| duration(now.ms_since(Timestamp(at_ms))));
         age.map_or("-".to_owned(), |age| format!("{age} ago"))
     };
+    // A node of version 0.4.0 returns no pattern.
+    let error = if group.pattern.is_empty() {
+        &group.text
+    } else {
+        &group.pattern
+    };
     [
         group.id.clone(),
         group.count.to_string(),
         group.source.as_deref().map_or("-".to_owned(), source_name),
         ago(group.first_at_ms),
         ago(group.last_at_ms),
-        shortened(&cause(group.kind, &group.text), CAUSE_CHARACTERS_MAX),
+        shortened(&cause(group.kind, error), CAUSE_CHARACTERS_MAX),
     ]
 }
 

@@ -10,6 +10,7 @@ mod filter;
 mod groups;
 mod outcomes;
 mod page;
+mod pattern;
 mod position;
 mod request;
 mod subscriptions;
