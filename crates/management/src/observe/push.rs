@@ -131,6 +131,10 @@ impl DeliveryCounts {
             true if job.idle_reason.is_empty() => self.failing_jobs += 1,
             true => self.idle_jobs += 1,
         }
+        // The delayed notifications of a subscription are scheduled, so they are not a backlog.
+        if messages.delayed == messages.total() && SubscriptionArn::parse(&job.id).is_some() {
+            return;
+        }
         self.backlog += messages.total();
         self.oldest_age = self.oldest_age.max(messages.oldest_age.unwrap_or_default());
     }

@@ -81,14 +81,14 @@ impl Evidence<'_> {
         let received = self.traffic.received.messages_last_minute;
         let is_busy = received > 0 || self.messages.in_flight > 0;
         let is_undercounted = received > 0 && self.first > self.ago(WAIT_MAX);
-        // Below one message per second, a short poll does not wait for its turn. Idle consumers are
-        // then held back by the rate, even though they do not reach it.
+        // Idle consumers can be held back by a rate that they do not reach. Latency wastes some of their
+        // turns, and below one message per second, a short poll does not wait for its turn.
         let is_idle = self.is_polled() && self.messages.in_flight == 0;
         let per_minute = limits.rate.map(|it| it.per_hour() / 60);
-        per_minute
-            .is_some_and(|it| is_undercounted || is_near(received, it) || (is_idle && it < 60))
-            || (limits.in_flight_max)
-                .is_some_and(|max| is_busy && is_near(self.messages.in_flight, max.into()))
+        per_minute.is_some_and(|it| {
+            is_undercounted || is_near(received, it) || (is_idle && (it < 60 || received >= it / 2))
+        }) || (limits.in_flight_max)
+            .is_some_and(|max| is_busy && is_near(self.messages.in_flight, max.into()))
     }
 
     /// Returns `true` if a message may be waiting for the end of its retry delay.

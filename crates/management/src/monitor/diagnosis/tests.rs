@@ -228,6 +228,7 @@ fn a_pause_or_a_limit_is_reported_instead_of_the_consumers() {
     assert_eq!(paused.problems(), ["Paused 5"]);
     let limited = |received| backlog().with(Control::MaxRate, "1/s").receiving(received);
     assert_eq!(limited(58).problems(), ["Limited 100"]);
+    assert_eq!(limited(40).problems(), ["Limited 100"]);
     assert_eq!(limited(10).problems(), ["Backlog 100"]);
     let slow = backlog().with(Control::MaxRate, "30/m").receiving(5);
     assert_eq!(slow.problems(), ["Limited 100"]);
