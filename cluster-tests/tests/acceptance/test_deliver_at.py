@@ -54,6 +54,21 @@ def test_comes_at_its_time(queue, form):
     assert_prompt(given_at - at, PROMPT_SECONDS)
 
 
+def test_a_near_miss_of_the_name_is_rejected(queue):
+    made, value = queue(), text("2020-01-01T00:00:00Z")[ATTRIBUTE]
+    with refused("InvalidParameterValue", f"…Did you mean {ATTRIBUTE}?"):
+        made.send(MessageAttributes={"squorum.deliver_at": value})
+    names = {"near": "Squorum.DeliverAt", "other": "deliver-at"}
+    response = made.send_batch(
+        [
+            {"Id": id, "MessageBody": id, "MessageAttributes": {name: value}}
+            for id, name in names.items()
+        ]
+    )
+    assert [it["Id"] for it in response["Failed"]] == ["near"]
+    assert made.all_bodies(wait=0) == ["other"]
+
+
 def test_entries_of_a_batch_have_times_of_their_own(queue):
     made = queue()
     now = time.time()

@@ -270,3 +270,12 @@ def test_a_move_task_waits_while_its_destination_is_full(node, sqs, queue):
     set_controls(source, max_messages=4)
     wait_for(lambda: status() == "COMPLETED")
     wait_for(lambda: sorted(Browser(node, source).by_body()) == ["a", "b", "blocker", "c"])
+
+
+def test_a_short_poll_waits_for_its_turn_at_the_rate(queue):
+    jobs = queue()
+    set_controls(jobs, max_rate="5/s")
+    jobs.send_batch([{"Id": str(number), "MessageBody": "m"} for number in range(5)])
+    polls = [jobs.receive(maximum=1) for _ in range(5)]
+    # A poll is empty only after a stall of a second, and the next one then has a message.
+    assert sum(map(len, polls)) >= 3

@@ -80,10 +80,27 @@ def test_the_error_names_the_tag(queue):
         set_controls(queue(), max_rate="fast")
 
 
-def test_only_the_exact_prefix_is_reserved(node, queue):
+def test_a_near_miss_is_rejected_with_the_right_spelling(sqs, queue, unique):
     jobs = queue()
-    keys = ("squorum:paused", "squorum:control", "Squorum:Control:paused", f"x{PREFIX}paused")
-    tags = {**dict.fromkeys(keys, "true"), "squorum:processing-seconds": "not a number"}
+    for key, intended in (
+        ("squorum:controls:paused", f"{PREFIX}paused"),
+        ("squorum:paused", f"{PREFIX}paused"),
+        ("Squorum.Control.Max_Rate", f"{PREFIX}max-rate"),
+        ("squorum:procesing-seconds", "squorum:processing-seconds"),
+    ):
+        with refused("InvalidParameterValue", f"…Did you mean {intended}?"):
+            sqs.tag_queue(QueueUrl=jobs.url, Tags={key: "true"})
+        with refused("InvalidParameterValue", f"…Did you mean {intended}?"):
+            sqs.create_queue(QueueName=unique(), tags={key: "true"})
+    with refused("InvalidParameterValue", "…must be a whole number of seconds."):
+        sqs.tag_queue(QueueUrl=jobs.url, Tags={"squorum:processing-seconds": "5m"})
+    assert tags_of(jobs) == {}
+
+
+def test_other_tags_are_stored_without_effect(node, queue):
+    jobs = queue()
+    keys = ("paused", "squorum:control", "squorum:owner", "squorum:resources-file")
+    tags = dict.fromkeys(keys, "true")
     jobs.sqs.tag_queue(QueueUrl=jobs.url, Tags=tags)
     assert (tags_of(jobs), controls_of(node, jobs)) == (tags, {})
     jobs.send("delivered")
