@@ -82,7 +82,17 @@ export function CauseTable({
     {
       title: "Cause",
       class: "reason",
-      cell: (group) => <Cause kind={group.kind} text={group.pattern || group.text} />,
+      cell: ({ kind, pattern, text }) => (
+        <>
+          <Cause kind={kind} text={pattern || text} />
+          {pattern && pattern !== text && (
+            <details>
+              <summary>Latest error</summary>
+              <Cause kind={kind} text={text} />
+            </details>
+          )}
+        </>
+      ),
     },
     { title: "Source", class: "source", cell: ({ source }) => <Source arn={source} /> },
     {
