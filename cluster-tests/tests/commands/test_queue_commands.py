@@ -18,8 +18,6 @@ def test_create_and_set_turn_flags_into_attributes(shell, sqs, unique):
     name, dead = unique(".fifo"), unique(".fifo")
     create = ("queue", "create", name, "--dead-letter-queue", dead, "--retention", "2d")
     create += ("--attribute", "DelaySeconds=7", "--high-throughput", "--tag", "a=b=c")
-    assert f"squorum queue create {dead}" in shell.error(*create)
-    shell.run("queue", "create", dead)
     assert shell.run(*create).startswith("Created")
     assert "already exists" in shell.run(*create)
     assert "squorum queue set" in shell.error("queue", "create", name, "--delay", "1")

@@ -81,7 +81,7 @@ def test_a_url_never_selects_a_namesake_in_another_region(own_node, shell):
     ):
         assert {abroad, "000000000000/us-east-1/jobs"} <= set(shell.error(*command).split())
     direct = ("--endpoint-url", own_node.endpoint)
-    assert "does not include a region" in shell.error("queue", "purge", url, "--yes", *direct)
+    assert abroad in shell.error("queue", "purge", url, "--yes", *direct)
     assert abroad in shell.outputs("queue", "peek", url)[1]
     shell.run("queue", "purge", url, "--region", REGION, "--yes")
     assert [len(shell.json("queue", "peek", it)["messages"]) for it in ("jobs", abroad)] == [1, 0]

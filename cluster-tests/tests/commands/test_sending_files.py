@@ -1,4 +1,4 @@
-"""`queue send` and `topic publish` with a file, and with a body that looks like a file's URL."""
+"""`queue send` and `topic publish` with a file."""
 
 import json
 
@@ -39,14 +39,13 @@ def bodies(queue: Queue, count: int) -> list[str]:
     return [message["Body"] for message in consume(queue, count)]
 
 
-def test_a_file_url_is_sent_as_text_with_a_note(shell, target):
+def test_a_file_url_stands_for_the_contents_of_the_file(shell, target):
     command, jobs = target
     (shell.home / "msg.json").write_text(DOCUMENT)
-    output, note = shell.outputs(*command, "file://msg.json", "-o", "json")
-    assert "--file" in note
-    assert json.loads(output)["MessageId"]
-    assert shell.outputs(*command, "see file://msg.json")[1] == ""
-    assert bodies(jobs, 2) == ["file://msg.json", "see file://msg.json"]
+    for body in ("file://msg.json", "fileb://~/msg.json", "see file://msg.json"):
+        shell.run(*command, body)
+    assert "cannot read absent.json" in shell.error(*command, "file://absent.json")
+    assert bodies(jobs, 3) == [DOCUMENT, DOCUMENT, "see file://msg.json"]
 
 
 def test_a_file_is_one_message(shell, target):
@@ -57,11 +56,12 @@ def test_a_file_is_one_message(shell, target):
     assert bodies(jobs, 2) == [DOCUMENT, "a\nb\n"]
 
 
-def test_a_byte_order_mark_is_sent_with_a_note(shell, target):
+def test_only_a_leading_byte_order_mark_is_dropped(shell, target):
     command, jobs = target
-    (shell.home / "msg.json").write_text("\ufeff{}")
-    assert "byte order mark" in shell.outputs(*command, "--file=~/msg.json")[1]
-    assert bodies(jobs, 1) == ["\ufeff{}"]
+    (shell.home / "msg.json").write_bytes("\ufeffa\r\n\ufeff".encode())
+    shell.run(*command, "--file=~/msg.json")
+    shell.run(*command, "file://msg.json")
+    assert bodies(jobs, 2) == ["a\r\n\ufeff"] * 2
 
 
 def test_each_line_is_a_message_and_the_order_is_kept(shell, target):

@@ -14,7 +14,7 @@ LEAVE_SCREEN = "\x1b[?25h\x1b[?1049l"
 
 def test_top_shows_problems_first_and_survives_a_restart(own_node, shell):
     shell, sqs = Shell(shell.home, own_node, shell.variables), client.sqs(own_node.endpoint)
-    for name in ("a-idle", "dead", "z-busy"):
+    for name in ("a-idle", "z-busy"):
         shell.run("queue", "create", name)
     shell.run("queue", "create", "m-broken", "--dead-letter-queue", "dead")
     sqs.delete_queue(QueueUrl="dead")

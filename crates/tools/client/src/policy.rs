@@ -3,7 +3,6 @@
 //! Like AWS, a node does not say what is wrong with a queue's policy, and it stores some invalid
 //! policies while authentication is disabled.
 
-use serde::de::IgnoredAny;
 use squorum_policy::{Policy, PolicyKind};
 use squorum_types::parse_cost;
 
@@ -16,8 +15,6 @@ pub fn check(text: &str, kind: Kind) -> Result<(), String> {
     }
     parse_cost::check(text.as_bytes(), parse_cost::SETTINGS_BYTES_MAX)
         .map_err(|error| error.to_string())?;
-    serde_json::from_str::<IgnoredAny>(text)
-        .map_err(|error| format!("the policy is not valid JSON: {error}"))?;
-    let policy = Policy::parse(text, PolicyKind::Resource);
-    (policy.map(drop)).map_err(|error| format!("the {kind}'s policy is invalid: {error}"))
+    Policy::check(text, PolicyKind::Resource)
+        .map_err(|cause| format!("the {kind}'s policy is invalid: {cause}"))
 }

@@ -190,6 +190,6 @@ pub(crate) fn call_node<T>(
 ) -> Result<T, CallError> {
     let ca = ca.filter(|_| address.is_encrypted);
     let client = Client::of_node(address, path, ca.as_deref(), signer)?;
-    block_on(request(&client))
+    block_on(request(&client.checking_policies()))
         .map_err(|error| CallError::Setup(format!("cannot start the async runtime: {error}")))?
 }

@@ -93,6 +93,7 @@ pub trait Transport: Debug + Send + Sync {
 pub struct Client {
     transport: Arc<dyn Transport>,
     retry_for: Duration,
+    checks_policies: bool,
 }
 
 impl Client {
@@ -100,12 +101,22 @@ impl Client {
         Client {
             transport,
             retry_for,
+            checks_policies: false,
         }
     }
 
     /// Returns a client that retries a call for the given time. With zero, it makes one attempt.
     pub fn retrying_for(&self, retry_for: Duration) -> Client {
-        Client::with_transport(Arc::clone(&self.transport), retry_for)
+        Client {
+            retry_for,
+            ..self.clone()
+        }
+    }
+
+    /// Makes a node explain why it rejects a queue's policy, such as for a user that does not exist.
+    pub fn checking_policies(mut self) -> Client {
+        self.checks_policies = true;
+        self
     }
 
     /// Returns the region for which requests are signed.
@@ -131,6 +142,9 @@ impl Client {
         error: Option<&str>,
     ) -> Result<T, CallError> {
         let mut request = Request::post("/");
+        if self.checks_policies {
+            request = request.header("squorum-check-policy", "true");
+        }
         if let Some(error) = error {
             request = request.header(ERROR_HEADER, percent_encode(error));
         }
