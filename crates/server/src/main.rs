@@ -2,7 +2,7 @@
 
 mod audit;
 mod banner;
-mod bench_credentials;
+mod bench_command;
 mod changed_files;
 mod chaos_child;
 mod clock;
@@ -85,7 +85,7 @@ enum Command {
     /// source after the target has acknowledged it, and FIFO order is kept. You can interrupt the
     /// command at any time and run it again. It exits with status 1 if it leaves messages behind.
     Migrate(Box<squorum_migrate::MigrateArguments>),
-    Bench(Box<squorum_bench::Arguments>),
+    Bench(Box<bench_command::BenchArguments>),
     Chaos(Box<squorum_chaos::Arguments>),
     /// Run the steps that the Helm chart needs inside its pods
     Kubernetes(Box<squorum_cli::kubernetes::KubernetesArguments>),
@@ -158,11 +158,7 @@ fn run(words: Vec<OsString>) -> anyhow::Result<ExitCode> {
             ControlFlow::Break(code) => return Ok(code),
         },
         Command::Shell(command) => return Ok(command.run(Cli::command())),
-        Command::Bench(arguments) => {
-            return Ok(squorum_bench::run(bench_credentials::complete(
-                *arguments,
-            )?)?);
-        }
+        Command::Bench(arguments) => return arguments.run(),
     }
     Ok(ExitCode::SUCCESS)
 }

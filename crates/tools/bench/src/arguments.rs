@@ -1,4 +1,5 @@
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
@@ -7,6 +8,7 @@ use squorum_load::{Credentials, Endpoint};
 use squorum_tls::client_config;
 use squorum_types::duration::parse_duration;
 
+use crate::backend::Peek;
 use crate::error::Error;
 use crate::tag::{GROUPS_MAX, TAG_BYTES};
 use crate::workload::Workload;
@@ -36,52 +38,33 @@ pub enum Mode {
     Send,
     /// Send, receive and delete messages concurrently, while limiting the size of the backlog
     Pipeline,
-    /// Receive and delete all messages in a queue; without --queue, a temporary queue is filled
-    /// first
+    /// Receive and delete the messages of earlier runs; without --queue, a temporary queue is
+    /// filled first
     Drain,
     /// Run the pipeline workload on a FIFO queue with many message groups, and verify the message
     /// order
     Fifo,
 }
 
-/// Benchmark an SQS endpoint and verify that every message is delivered
-///
-/// Reports throughput, latency and CPU usage. Each combination of mode and batch size is a separate
-/// run. Durations are written as 500ms, 10s, 2m or 1h.
-///
-/// Exits with 1 if a request failed or if a message was lost, duplicated, corrupted or delivered
-/// out of order.
+// The program that embeds these arguments describes the command, and fills in the skipped fields.
 #[derive(Clone, Debug, Args)]
 pub struct Arguments {
     /// Workloads to run, in order
     #[arg(value_enum, default_value = "pipeline")]
     pub modes: Vec<Mode>,
 
-    /// Endpoint URLs, separated by commas
-    ///
-    /// Connections are distributed evenly across the endpoints. If a connection encounters an
-    /// error, it fails over to the next endpoint.
-    #[arg(
-        long = "endpoint",
-        alias = "endpoint-url",
-        env = "AWS_ENDPOINT_URL_SQS",
-        value_name = "URL",
-        value_delimiter = ',',
-        default_value = "http://localhost:9324"
-    )]
-    #[arg(help_heading = TARGET)]
+    /// The endpoint URLs. Connections are distributed evenly across them, and fail over to the next.
+    #[arg(skip)]
     pub endpoints: Vec<String>,
 
-    /// CA certificate for verifying the endpoints, in PEM format [default: the system's trusted
-    /// CAs]
-    #[arg(long, env = "SQUORUM_CA", value_name = "FILE")]
-    #[arg(help_heading = TARGET)]
+    #[arg(skip)]
     pub ca: Option<PathBuf>,
 
     /// Queue to use [default: a temporary queue for each run]
     ///
     /// A queue that you give by name is created if it does not exist. You can also give the URL or
-    /// ARN of an existing queue, or ACCOUNT/REGION/NAME.
+    /// ARN of an existing queue, or ACCOUNT/REGION/NAME. The queue must hold no messages other than
+    /// those of earlier benchmarks.
     #[arg(long, value_name = "QUEUE")]
     #[arg(help_heading = TARGET)]
     pub queue: Option<String>,
@@ -89,6 +72,9 @@ pub struct Arguments {
     /// The account in the URL or ARN that `--queue` specified.
     #[arg(skip)]
     pub queue_account: Option<String>,
+
+    #[arg(skip)]
+    pub peek: Option<Arc<dyn Peek>>,
 
     /// Length of the measurement
     #[arg(long, default_value = "10s", value_parser = parse_duration)]
@@ -148,7 +134,7 @@ pub struct Arguments {
 
     /// Maximum backlog in pipeline mode, counting messages that have been sent but not yet deleted
     #[arg(long = "max-backlog", alias = "backlog-max")]
-    #[arg(value_name = "MESSAGES", default_value_t = 5_000, value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(value_name = "MESSAGES", default_value_t = 5_000, value_parser = clap::value_parser!(u64).range(1..=MESSAGES_MAX))]
     #[arg(help_heading = LOAD)]
     pub backlog_max: u64,
 
@@ -234,13 +220,13 @@ pub struct Arguments {
     #[arg(help_heading = CREDENTIALS)]
     pub unsigned: bool,
 
-    /// Print one JSON object per run and hide the progress bar
+    /// Same as -o json, which prints one JSON object per run and hides the progress
     #[arg(long)]
     #[arg(help_heading = OUTPUT)]
     pub json: bool,
 
-    /// Also report message counts over time, using intervals of this length (requires --json)
-    #[arg(long, value_name = "INTERVAL", value_parser = parse_duration, conflicts_with = "messages", requires = "json")]
+    /// Also report message counts over time, using intervals of this length (requires -o json)
+    #[arg(long, value_name = "INTERVAL", value_parser = parse_duration, conflicts_with = "messages")]
     #[arg(help_heading = OUTPUT)]
     pub timeline: Option<Duration>,
 
@@ -297,6 +283,7 @@ impl Arguments {
             credentials: self.credentials()?,
             queue: self.queue.clone(),
             queue_account: self.queue_account.clone(),
+            peek: self.peek.clone(),
             producers: self.producer_count(mode, groups),
             consumers: self.consumer_count(mode),
             batch,
@@ -330,8 +317,8 @@ impl Arguments {
             let reason = "--rate must be between 0.001 and 10000000";
             return Err(Error::Argument(reason.to_owned()));
         }
-        if self.timeline.is_some() && mode == Mode::Drain {
-            let reason = "--timeline cannot be used in drain mode";
+        if self.timeline.is_some() && (mode == Mode::Drain || !self.json) {
+            let reason = "--timeline requires -o json, and cannot be used in drain mode";
             return Err(Error::Argument(reason.to_owned()));
         }
         if self

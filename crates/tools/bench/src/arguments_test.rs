@@ -8,11 +8,14 @@ use super::*;
 struct Cli {
     #[command(flatten)]
     arguments: Arguments,
+    #[arg(long, value_delimiter = ',', default_value = "http://localhost:9324")]
+    endpoint: Vec<String>,
 }
 
 fn workloads(line: &str) -> Result<Vec<Workload>, String> {
     let words = std::iter::once("bench").chain(line.split_ascii_whitespace());
-    let cli = Cli::try_parse_from(words).map_err(|error| error.to_string())?;
+    let mut cli = Cli::try_parse_from(words).map_err(|error| error.to_string())?;
+    cli.arguments.endpoints = cli.endpoint;
     cli.arguments.workloads().map_err(|error| error.to_string())
 }
 

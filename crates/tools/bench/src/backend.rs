@@ -27,6 +27,12 @@ pub trait Backend: Sized {
     async fn delete_queue(self) -> Result<(), Error>;
 }
 
+/// Reads messages without receiving them, which the SQS API cannot do.
+pub trait Peek: std::fmt::Debug + Send + Sync {
+    /// Returns the first bodies in a queue, or `None` if they cannot be read. This blocks.
+    fn bodies(&self, queue_url: &str) -> Option<Vec<String>>;
+}
+
 pub trait Sender {
     /// Returns the index of the endpoint that the connection currently uses.
     fn endpoint(&self) -> usize;
@@ -55,6 +61,9 @@ pub trait Receiver {
     ) -> Outcome
     where
         Self::Handle: 'a;
+
+    /// Tries to make a message visible again before its visibility timeout ends.
+    async fn release(&mut self, _handle: Self::Handle) {}
 }
 
 /// The outcome of a send or delete request.

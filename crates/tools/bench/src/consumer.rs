@@ -12,7 +12,7 @@ const HANDLE_ERRORS: [&str; 2] = ["ReceiptHandleIsInvalid", "InvalidParameterVal
 
 struct Received<H> {
     handle: H,
-    /// The message's tag, or `None` if it was sent by another run or another application.
+    /// The message's tag, or `None` if it was sent by another run.
     tag: Option<Tag>,
 }
 
@@ -22,6 +22,8 @@ struct Consumer<R: Receiver> {
     receiver: R,
     /// The messages from the last receive that have not been deleted yet.
     messages: Vec<Received<R::Handle>>,
+    /// The messages that no benchmark has sent. They are never deleted.
+    strangers: Vec<R::Handle>,
     /// The time at which the last receive started.
     called_at: Instant,
 }
@@ -33,18 +35,28 @@ pub(crate) async fn consume(shared: Rc<Shared>, receiver: impl Receiver) {
         shared: shared.clone(),
         receiver,
         messages: Vec::new(),
+        strangers: Vec::new(),
         called_at: Instant::now(),
     };
-    while !shared.consumers_overdue() {
+    while !shared.consumers_overdue() && !shared.is_queue_in_use.get() {
+        shared.receiving.update(|count| count + 1);
         let is_received = consumer.receive().await;
+        shared.receiving.update(|count| count - 1);
         let has_messages = !consumer.messages.is_empty();
         consumer.delete_all().await;
         if !has_messages && shared.consumers_stopped() {
-            return;
+            break;
         }
         if !is_received {
             tokio::time::sleep(RETRY_PAUSE).await;
         }
+    }
+    // A receive that is still waiting would get the messages again, and raise their receive counts.
+    while !consumer.strangers.is_empty() && shared.receiving.get() > 0 {
+        tokio::time::sleep(RETRY_PAUSE).await;
+    }
+    for handle in consumer.strangers {
+        consumer.receiver.release(handle).await;
     }
 }
 
@@ -59,6 +71,10 @@ impl<R: Receiver> Consumer<R> {
         let received = self.receiver.receive(|handle, body| {
             let now = Instant::now();
             let tag = shared.ledger.borrow_mut().receive(body, called_at, now);
+            if tag.is_none() && Tag::parse(body).is_none() {
+                shared.abandon_queue();
+                return self.strangers.push(handle);
+            }
             if let Some(tag) = tag.filter(|_| !shared.workload.drains_existing_messages()) {
                 let due = shared.started + Duration::from_micros(tag.due_us);
                 let elapsed = now.saturating_duration_since(due);

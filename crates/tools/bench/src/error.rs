@@ -19,6 +19,16 @@ pub enum Error {
         action: &'static str,
         reason: String,
     },
+    #[error(
+        "the queue {0} holds messages that may not be from a benchmark, so it was not used; omit \
+         --queue to use a temporary queue"
+    )]
+    QueueInUse(String),
+    #[error(
+        "stopped because the queue {0} has a message that no benchmark sent; that message was kept, \
+         and about {1} messages of this run remain in the queue"
+    )]
+    Abandoned(String, u64),
     #[error("a connection task failed: {0}")]
     Task(String),
     #[error("cannot serialize the report")]

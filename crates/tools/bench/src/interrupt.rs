@@ -17,9 +17,14 @@ impl Interrupt {
     /// Counts signals. Run this as a separate task alongside the workload.
     pub(crate) async fn listen(&self) {
         while tokio::signal::ctrl_c().await.is_ok() {
-            self.count.set(self.count.get() + 1);
-            self.notify.notify_waiters();
+            self.add(1);
         }
+    }
+
+    /// Has the same effect as pressing Ctrl-C `presses` times.
+    pub(crate) fn add(&self, presses: u32) {
+        self.count.set(self.count.get() + presses);
+        self.notify.notify_waiters();
     }
 
     pub(crate) fn count(&self) -> u32 {

@@ -43,7 +43,7 @@ use std::process::ExitCode;
 pub use squorum_load::Latency;
 
 pub use crate::arguments::{Arguments, Mode};
-pub use crate::backend::{Backend, Failure, Outcome, Receiver, Sender};
+pub use crate::backend::{Backend, Failure, Outcome, Peek, Receiver, Sender};
 pub use crate::error::Error;
 pub use crate::report::{EndpointReport, Report};
 pub use crate::sqs::Sqs;

@@ -1,4 +1,4 @@
-use std::io::IsTerminal as _;
+use std::io::Write as _;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
@@ -9,10 +9,11 @@ use crate::arguments::Mode;
 use crate::run::Shared;
 
 const PERIOD: Duration = Duration::from_millis(250);
+const LINE_INTERVAL: Duration = Duration::from_secs(10);
 const TEMPLATE: &str = "{prefix} {bar:30} {msg}";
 
-/// A progress bar that shows the current rate. It is displayed only if standard error is a
-/// terminal.
+/// A progress bar that shows the current rate. If standard error is not a terminal, a line is
+/// printed occasionally instead.
 #[derive(Debug)]
 pub(crate) struct Progress {
     task: Option<JoinHandle<()>>,
@@ -21,7 +22,7 @@ pub(crate) struct Progress {
 
 impl Progress {
     pub(crate) fn start(shared: &Rc<Shared>) -> Progress {
-        if !shared.workload.shows_progress || !std::io::stderr().is_terminal() {
+        if !shared.workload.shows_progress {
             return Progress {
                 task: None,
                 bar: ProgressBar::hidden(),
@@ -50,8 +51,13 @@ impl Progress {
 
 async fn show(shared: Rc<Shared>, bar: ProgressBar) {
     let (mut last_at, mut last_done) = (Instant::now(), 0);
+    let period = if bar.is_hidden() {
+        LINE_INTERVAL
+    } else {
+        PERIOD
+    };
     loop {
-        tokio::time::sleep(PERIOD).await;
+        tokio::time::sleep(period).await;
         let now = Instant::now();
         let ledger = shared.ledger.borrow();
         let done = if shared.workload.consumers == 0 || ledger.deleted_count == 0 {
@@ -68,6 +74,9 @@ async fn show(shared: Rc<Shared>, bar: ProgressBar) {
         bar.set_message(format!(
             "{rate:.0} messages/s, backlog {backlog}, errors {errors}, violations {wrong}"
         ));
+        if bar.is_hidden() {
+            let _ = writeln!(std::io::stderr(), "{}: {}", bar.prefix(), bar.message());
+        }
     }
 }
 

@@ -51,7 +51,7 @@ pub struct Report {
     pub duplicates: u64,
     pub disordered: u64,
     pub damaged: u64,
-    /// Number of received messages that were sent by another run or application. They only fail the
+    /// Number of received messages that were sent by another run. They only fail the
     /// benchmark if it uses a temporary queue.
     pub foreign: u64,
     /// Number of legitimate redeliveries after the visibility timeout expired.

@@ -45,6 +45,10 @@ pub(crate) struct Shared {
     pub(crate) last_receive: Cell<Instant>,
     pub(crate) last_failed_receive: Cell<Instant>,
     pub(crate) last_delete: Cell<Instant>,
+    /// Number of receives in progress.
+    pub(crate) receiving: Cell<u64>,
+    /// Whether a message that no benchmark has sent was received.
+    pub(crate) is_queue_in_use: Cell<bool>,
     stop_producers: Cell<bool>,
     /// The time at which the consumers were asked to stop.
     consumers_end_at: Cell<Option<Instant>>,
@@ -85,6 +89,13 @@ impl Shared {
         if let Some(pacer) = &self.pacer {
             pacer.close();
         }
+    }
+
+    /// Ends the run at once, because an application uses the queue.
+    pub(crate) fn abandon_queue(&self) {
+        self.is_queue_in_use.set(true);
+        self.stop_sending();
+        self.interrupt.add(2);
     }
 
     fn snapshot(&self) -> Snapshot {
@@ -131,6 +142,13 @@ pub(crate) async fn run<B: Backend>(workload: Workload) -> Result<Report, Error>
     let window = load(&shared, run_id, senders, receivers).await;
     progress.finish();
     listener.abort();
+    if shared.is_queue_in_use.get() {
+        let ledger = shared.ledger.borrow();
+        return Err(Error::Abandoned(
+            shared.queue.clone(),
+            ledger.outstanding_count,
+        ));
+    }
     let closed = match shared.workload.uses_temporary_queue() {
         true => backend.delete_queue().await,
         false => Ok(()),
@@ -166,6 +184,8 @@ fn share(workload: Workload, queue: String, run_id: u32) -> Result<Shared, Error
         last_receive: Cell::new(now),
         last_failed_receive: Cell::new(now),
         last_delete: Cell::new(now),
+        receiving: Cell::new(0),
+        is_queue_in_use: Cell::new(false),
         stop_producers: Cell::new(false),
         consumers_end_at: Cell::new(None),
         workload,

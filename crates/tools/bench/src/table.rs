@@ -121,7 +121,7 @@ fn write_summary(text: &mut String, report: &Report) {
         name(report),
     );
     for (count, what) in [
-        (report.foreign, "from other senders"),
+        (report.foreign, "from other runs"),
         (
             report.redelivered,
             "redelivered after their visibility timeout",

@@ -50,6 +50,10 @@ impl Tag {
     /// benchmark.
     pub(crate) fn parse(body: &[u8]) -> Option<Tag> {
         let text = str::from_utf8(body.get(..TAG_BYTES)?).ok()?;
+        [8, 17, 34, 51]
+            .iter()
+            .all(|at| body[*at] == b' ')
+            .then_some(())?;
         Some(Tag {
             run: u32::from_str_radix(text.get(0..8)?, 16).ok()?,
             group: text.get(9..17)?.parse().ok()?,
@@ -100,6 +104,7 @@ mod tests {
     fn foreign_bodies_have_no_tag() {
         assert_eq!(Tag::parse(b"hello"), None);
         assert_eq!(Tag::parse(&[0xff; 64]), None);
+        assert_eq!(Tag::parse(&[b'1'; 64]), None);
         assert_eq!(Tag::parse("ä".repeat(40).as_bytes()), None);
     }
 }

@@ -6,6 +6,7 @@ use squorum_load::{Client, Credentials, Endpoint};
 use tokio_rustls::rustls::ClientConfig;
 
 use crate::arguments::Mode;
+use crate::backend::Peek;
 
 /// The parameters of one run, with defaults and derived values filled in.
 #[derive(Clone, Debug)]
@@ -20,6 +21,7 @@ pub struct Workload {
     pub(crate) queue: Option<String>,
     /// The account that owns the queue, if the user named one.
     pub(crate) queue_account: Option<String>,
+    pub(crate) peek: Option<Arc<dyn Peek>>,
     pub(crate) producers: u64,
     pub consumers: u64,
     pub batch: u64,

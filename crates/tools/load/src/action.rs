@@ -1,6 +1,7 @@
 /// The API actions that the load generators use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
+    ChangeMessageVisibility,
     CreateQueue,
     DeleteMessage,
     DeleteMessageBatch,
@@ -19,6 +20,7 @@ impl Action {
     /// Returns the value of the `X-Amz-Target` header.
     pub fn target(self) -> &'static str {
         match self {
+            Action::ChangeMessageVisibility => "AmazonSQS.ChangeMessageVisibility",
             Action::CreateQueue => "AmazonSQS.CreateQueue",
             Action::DeleteMessage => "AmazonSQS.DeleteMessage",
             Action::DeleteMessageBatch => "AmazonSQS.DeleteMessageBatch",

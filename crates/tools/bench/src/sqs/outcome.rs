@@ -59,6 +59,13 @@ impl Outcome {
         });
         if has_failures {
             Outcome::from_batch(&response.body, action)
+        } else if action != "delete" && memchr::memmem::find(&response.body, b"MessageId").is_none()
+        {
+            let reason = rejection(
+                &format!("{action}: no message ID in the response"),
+                &response,
+            );
+            Outcome::Unknown { reason }
         } else {
             Outcome::Done
         }
@@ -129,6 +136,7 @@ mod tests {
     #[test]
     fn status_codes_determine_whether_to_retry() {
         assert_eq!(outcome(200, r#"{"MessageId":"1"}"#), Outcome::Done);
+        assert!(matches!(outcome(200, "{}"), Outcome::Unknown { .. }));
         assert!(matches!(outcome(503, "{}"), Outcome::Unknown { .. }));
         assert!(matches!(
             outcome(400, "{}"),

@@ -13,6 +13,7 @@ const WAIT_SECONDS: u64 = 1;
 #[derive(Debug)]
 pub struct SqsReceiver {
     connection: Connection,
+    url: String,
     receive_body: String,
     delete_request: DeleteRequest,
 }
@@ -27,6 +28,7 @@ impl SqsReceiver {
         });
         SqsReceiver {
             connection,
+            url: url.to_owned(),
             receive_body: receive_body.to_string(),
             delete_request: DeleteRequest::new(url),
         }
@@ -65,5 +67,15 @@ impl Receiver for SqsReceiver {
     async fn delete<'a>(&mut self, handles: impl ExactSizeIterator<Item = &'a Bytes>) -> Outcome {
         let (action, body) = self.delete_request.with_handles(handles);
         Outcome::from_response(self.connection.call(action, body).await, "delete")
+    }
+
+    async fn release(&mut self, handle: Bytes) {
+        let (url, handle) = (json!(self.url), String::from_utf8_lossy(&handle));
+        let body =
+            format!(r#"{{"QueueUrl":{url},"ReceiptHandle":"{handle}","VisibilityTimeout":0}}"#);
+        let _ = (self
+            .connection
+            .call(Action::ChangeMessageVisibility, body.as_bytes()))
+        .await;
     }
 }

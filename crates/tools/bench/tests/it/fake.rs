@@ -158,7 +158,7 @@ impl Server {
         }
         self.wait_while_stalled(action).await;
         let is_send = action.starts_with("SendMessage");
-        let is_about_queues = action.ends_with("Queue") || action == "GetQueueUrl";
+        let is_about_queues = action.contains("Queue");
         let hangs_up = {
             let mut state = self.state.lock().unwrap();
             state.calls += 1;

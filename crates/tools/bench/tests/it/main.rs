@@ -19,19 +19,20 @@ use crate::fake::Fake;
 struct Cli {
     #[command(flatten)]
     arguments: Arguments,
+    #[arg(long)]
+    endpoint: Vec<String>,
 }
 
 fn arguments(line: &str) -> Arguments {
     let words = std::iter::once("bench").chain(line.split_ascii_whitespace());
-    Cli::parse_from(words).arguments
+    let mut cli = Cli::parse_from(words);
+    cli.arguments.endpoints = cli.endpoint;
+    cli.arguments
 }
 
 /// Runs `squorum bench` against the fake server with the arguments in `line`.
 fn try_bench(fake: &Fake, line: &str) -> Result<Vec<Report>, Error> {
     let mut arguments = arguments(&format!("{line} --json"));
-    let given = std::mem::take(&mut arguments.endpoints);
-    let is_default = |url: &String| url == "http://localhost:9324";
-    arguments.endpoints = given.into_iter().filter(|url| !is_default(url)).collect();
     arguments.endpoints.push(fake.endpoint());
     squorum_bench::measure(arguments)
 }

@@ -74,6 +74,10 @@ impl Queues {
         let (faults, triggers) = (&self.faults, &mut self.triggers);
         Ok(match action {
             "CreateQueue" | "GetQueueUrl" => json!({ "QueueUrl": format!("http://fake/0/{name}") }),
+            "GetQueueAttributes" => {
+                let count = queue.messages.len().to_string();
+                json!({ "Attributes": { "ApproximateNumberOfMessages": count } })
+            }
             "SendMessage" => queue.send(faults, triggers, body),
             "SendMessageBatch" => batch(faults, triggers, body, |triggers, entry| {
                 queue.send(faults, triggers, entry);
@@ -104,7 +108,7 @@ fn batch(
             failed.push(json!({ "Id": id, "SenderFault": false, "Code": "InternalError" }));
         } else {
             perform(triggers, entry);
-            successful.push(json!({ "Id": id }));
+            successful.push(json!({ "Id": id, "MessageId": "1" }));
         }
     }
     let mut response = json!({ "Successful": successful });
