@@ -37,7 +37,9 @@ COUNTERS = ["ApproximateNumberOfMessages", "ApproximateNumberOfMessagesNotVisibl
 
 def create_queues(sqs, run: str) -> tuple[str, str]:
     """Creates a queue and its dead-letter queue, and returns their URLs."""
-    dead_url = sqs.create_queue(QueueName=f"jobs-{run}-dead")["QueueUrl"]
+    # A dead letter keeps its age, so this queue must keep messages longer than their source does.
+    retention = {"MessageRetentionPeriod": str(14 * 24 * 3600)}
+    dead_url = sqs.create_queue(QueueName=f"jobs-{run}-dead", Attributes=retention)["QueueUrl"]
     found = sqs.get_queue_attributes(QueueUrl=dead_url, AttributeNames=["QueueArn"])
     policy = {
         "deadLetterTargetArn": found["Attributes"]["QueueArn"],

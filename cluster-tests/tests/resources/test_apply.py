@@ -10,6 +10,8 @@ from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.nodes.node import free_port
 from squorum_tests.programs.resources import EVERYTHING, EXAMPLE, User
 from squorum_tests.sqs.access_keys import AccessKey
+from squorum_tests.sqs.identities import new_user
+from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.topic import follow
 
 
@@ -100,14 +102,18 @@ def test_omitted_settings_stay_and_empty_ones_are_removed(user):
 
 def test_shortening_retention_needs_confirmation(user):
     user.apply("[queues.b]\nmessage-retention-period = 120")
+    user.client("sqs").send_message(QueueUrl=user.queue_url("b"), MessageBody="a")
     shorter = "[queues.a]\n[queues.b]\nmessage-retention-period = 60"
     refused = user.try_apply(shorter)
-    assert refused.returncode == 1
+    assert refused.returncode == 2
     assert "--yes" in refused.stderr
+    assert "up to 1 message" in refused.stderr
     assert user.queue_names() == ["b"]
     user.apply(shorter, "--yes")
     assert user.attributes("b")["MessageRetentionPeriod"] == "60"
     user.apply("[queues.b]\nmessage-retention-period = 61")
+    # An empty queue has nothing to lose.
+    user.apply("[queues.a]\nmessage-retention-period = 60")
 
 
 def test_dead_letter_queues_can_form_a_cycle(user):
@@ -132,8 +138,10 @@ def test_the_arns_of_the_files_account_are_rewritten(user):
 
 def test_a_mistake_is_located_and_nothing_is_applied(user):
     result = user.try_apply('[queues.a]\n[queues.b]\n"delay\\u001b[2J" = 1', "-o", "json")
-    assert result.returncode == 1
-    assert "resources:3: queue b: unknown key `delay\\u001b[2J`" in result.stderr
+    assert result.returncode == 2
+    assert (
+        "resources:3: queue b: unknown key `delay\\u001b[2J`" in json.loads(result.stderr)["error"]
+    )
     [mistake] = json.loads(result.stdout)["mistakes"]
     assert mistake["line"] == 3
     assert "`delay-seconds`" in mistake["message"]
@@ -142,16 +150,18 @@ def test_a_mistake_is_located_and_nothing_is_applied(user):
 
 def test_an_unknown_function_is_found_before_anything_is_applied(user):
     result = user.try_apply("[queues.a]\n[[mappings]]\nqueue = 'a'\nfunction = 'unknown'")
-    assert result.returncode == 1
+    assert result.returncode == 2
     assert "function unknown does not exist" in result.stderr
     assert user.queue_names() == []
 
 
 def test_a_rejected_change_reports_what_was_done(user):
-    result = user.try_apply("[queues.a]\n[topics.'t.fifo']\narchive-policy.Period = 1\n[topics.u]")
-    assert (result.returncode, result.stdout) == (1, "+ queue a\n")
-    assert "topic t.fifo" in result.stderr
-    assert "does not support message archives" in result.stderr
+    statements = [allow("*"), {"Effect": "Deny", "Action": "sns:CreateTopic", "Resource": "*"}]
+    key = new_user(user.client("iam"), user.region, *statements)
+    limited = User(user.home, user.endpoint, key, user.region)
+    result = limited.try_apply("[queues.a]\n[topics.t]\n[topics.u]")
+    assert (result.returncode, result.stdout) == (2, "+ queue a\n")
+    assert "cannot apply topic t: CreateTopic" in result.stderr
 
 
 def test_an_unconfirmed_subscription_is_reported_and_requested_again(node, user, web_server):

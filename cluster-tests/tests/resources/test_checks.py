@@ -53,7 +53,7 @@ def test_the_format_of_another_tool_is_named(user, name):
     format, text = FOREIGN_FILES[name]
     (user.home / name).write_text(text)
     result = user.run("apply", name)
-    assert result.returncode == 1
+    assert result.returncode == 2
     assert format.lower() in result.stderr.replace(name, "").lower()
     assert MIGRATING in result.stderr
     assert "did you mean" not in result.stderr
@@ -74,7 +74,7 @@ def test_a_resources_file_may_mention_another_format(user):
 
 def test_the_two_files_of_squorum_are_told_apart(user):
     result = user.try_apply('data-dir = "data"\nlisten = "127.0.0.1:9324"\n')
-    assert result.returncode == 1
+    assert result.returncode == 2
     assert "configuration file" in result.stderr
     (user.home / "a.toml").write_text(EXAMPLE)
     result = run_as_user(user.home, "config", "check", "a.toml")
@@ -123,7 +123,7 @@ def test_every_setting_in_seconds_accepts_a_duration(user, other_user):
 )
 def test_an_unusable_duration_is_located(user, line):
     result = user.try_apply(f"[queues.a]\n{line}")
-    assert result.returncode == 1
+    assert result.returncode == 2
     assert f"resources:2: queue a: {line.split()[0]}" in result.stderr
 
 
@@ -131,7 +131,7 @@ def assert_nothing_is_applied(user, file: str, *words: str) -> None:
     before = user.export()
     for flags in (("--dry-run",), ("--check",), ()):
         result = user.try_apply("[queues.first]\n" + file, *flags)
-        assert result.returncode == 1, (flags, result.stdout, result.stderr)
+        assert result.returncode == 2, (flags, result.stdout, result.stderr)
         for word in words:
             assert word in result.stderr
     assert user.export() == before

@@ -101,7 +101,7 @@ def test_an_update_keeps_the_settings_that_the_file_omits(user):
 def test_one_time_schedules_are_neither_declared_nor_exported(user):
     once = "at(2090-01-01T00:00:00)"
     result = user.try_apply(file_with({"a": {"expression": once, "queue": "jobs"}}))
-    assert result.returncode == 1
+    assert result.returncode == 2
     assert "at() is not allowed" in result.stderr
 
     user.apply(ROLE + "[queues.jobs]")
@@ -148,7 +148,7 @@ def test_export_reads_each_schedule_if_the_list_has_no_expressions(tmp_path):
                 "ScheduleExpression": schedules[name][0],
                 "Target": {"Arn": schedules[name][1]},
             }
-        return Response(body=json.dumps(output).encode())
+        return Response(body=output, headers={"x-amzn-RequestId": "1"})
 
     with WebEndpoint() as server:
         for path in ("/schedule-groups", "/schedules", *(f"/schedules/{it}" for it in schedules)):

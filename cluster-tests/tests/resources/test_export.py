@@ -36,9 +36,9 @@ def test_every_key_of_the_schema_is_applied_and_exported(user):
         for key in settings.keys() - documents:
             assert exported[name][key] == settings[key], (name, key)
     schema = json.loads((ROOT / "docs/reference/resources.schema.json").read_text())
-    # Roles are not exported, so test_roles.py reads their keys back through the IAM API.
+    # Users and roles are not exported, so other tests read their keys back through the IAM API.
     # test_declared_schedules.py covers the keys of schedules and their groups.
-    for kind in ("role", "schedule", "schedule-group"):
+    for kind in ("user", "role", "schedule", "schedule-group"):
         del schema["definitions"][kind]
     keys = {(kind, key) for kind, it in schema["definitions"].items() for key in it["properties"]}
     used = {(name[0], key) for name, settings in declared.items() for key in settings}
@@ -82,7 +82,7 @@ def serve_only_sqs(request) -> Response:
     attributes = {"QueueArn": "arn:aws:sqs:elasticmq:000000000000:a", "VisibilityTimeout": "7"}
     output = {"QueueUrls": ["http://127.0.0.1/queue/a"], "Attributes": attributes}
     if request.body.startswith(b"{"):
-        return Response(body=json.dumps(output).encode())
+        return Response(body=output, headers={"Content-Type": "application/x-amz-json-1.0"})
     return Response(
         400, b"<ErrorResponse><Error><Code>InvalidAction</Code></Error></ErrorResponse>"
     )
@@ -90,6 +90,8 @@ def serve_only_sqs(request) -> Response:
 
 def test_an_endpoint_without_sns_and_lambda_exports_its_queues(tmp_path):
     with WebEndpoint() as server:
+        for path in ("/2015-03-31/event-source-mappings/", "/schedule-groups"):
+            server.route(path, serve_only_sqs)
         result = User(tmp_path, server.route("/", serve_only_sqs).url).run("export")
     assert (result.returncode, result.stdout) == (0, "[queues.a]\nvisibility-timeout = 7\n")
     assert "the SNS API" in result.stderr

@@ -97,7 +97,7 @@ masterKey:
 
 # Queues, topics, roles and other resources, with the keys of docs/reference/resources-file.md. They exist
 # before the first pod is ready. After each upgrade, the Job NAME-apply runs `squorum apply`, which never
-# deletes a resource or shortens a retention period.
+# deletes a resource or shortens the retention period of a queue that has messages.
 declaredResources: {}
 
 # Further settings, as the text of a TOML configuration file. The chart's own settings override it.

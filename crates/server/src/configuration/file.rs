@@ -6,7 +6,7 @@ use anyhow::{Context, anyhow};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_resources::file::{
-    Listing, Mistake, Node, Shape, describe, excerpt, parse_toml, suggestion,
+    Listing, Mistake, Node, Shape, boolean, describe, excerpt, parse_toml, suggestion, whole_number,
 };
 use squorum_types::parse_cost;
 
@@ -35,7 +35,8 @@ impl File {
     }
 
     pub(super) fn parse(name: String, text: &str) -> anyhow::Result<File> {
-        let root = parse_toml(text).map_err(|mistake| invalid(&name, &[mistake]))?;
+        let mut root = parse_toml(text).map_err(|mistake| invalid(&name, &[mistake]))?;
+        convert(&mut root, &[]);
         match ServeArguments::deserialize(root.to_value()) {
             Ok(settings) if root.find_replacement_character().is_none() => Ok(File {
                 name,
@@ -57,6 +58,27 @@ impl File {
             true => invalid(&self.name, &mistakes),
             false => error,
         }
+    }
+}
+
+/// Converts values such as `"5"`, `5.0` and `"true"` where a setting expects a number or a Boolean.
+fn convert(node: &mut Node, path: &[&str]) {
+    match &mut node.shape {
+        Shape::Table(members) if path.len() < 3 => {
+            for (key, member) in members {
+                convert(member, &[path, &[key.as_str()]].concat());
+            }
+        }
+        Shape::Scalar(value) => {
+            let converted = whole_number(value)
+                .map(Value::from)
+                .or_else(|| boolean(value).map(Value::from));
+            let fits = |it: &Value| alone(path, it.clone()).is_ok();
+            if let Some(converted) = converted.filter(|it| !fits(value) && fits(it)) {
+                *value = converted;
+            }
+        }
+        _ => {}
     }
 }
 
@@ -123,7 +145,7 @@ fn problem(path: &[&str], key: &str, node: &Node) -> Option<String> {
                 "unknown key `{key}`; write the address and the port as listen = \"0.0.0.0:9324\""
             )
         }
-        ["queues" | "topics" | "mappings" | "roles"] => format!(
+        ["queues" | "topics" | "mappings" | "schedules" | "users" | "roles"] => format!(
             "`{key}` belongs in a resources file, which you can name with the setting `resources`"
         ),
         [_, _, _] if error.starts_with("unknown field") && alone(&[key], value.clone()).is_ok() => {
@@ -154,9 +176,9 @@ fn requirement(path: &[&str], value: &Value, expected: &str) -> Option<String> {
     }
     let wanted = match expected {
         "" => return None,
-        "u16" | "u32" if value.is_u64() => "a smaller number",
-        "u16" | "u32" => "a whole number that is not negative, without quotes",
-        "a boolean" => "true or false, without quotes",
+        "u16" | "u32" if whole_number(value) > Some(0) => "a smaller number",
+        "u16" | "u32" => "a whole number that is not negative",
+        "a boolean" => "true or false",
         "a string" | "path string" => "a string in quotes",
         "a sequence" => "a list of strings",
         table if table == "a map" || table.starts_with("struct ") => "a table",

@@ -2,7 +2,7 @@
 
 use squorum_node::{Finding, FindingKind};
 use squorum_resources::file::FileError;
-use squorum_resources::{Action, Change, RequestFailed};
+use squorum_resources::{Action, Change, Pairing, RequestFailed};
 
 use super::{Failures, ResourcesFile, key};
 
@@ -13,6 +13,7 @@ pub(super) fn all(
     file: &ResourcesFile,
     changes: &[Change],
     failures: &Failures,
+    pairings: &[Pairing],
     is_starting: bool,
 ) -> Vec<Finding> {
     let (mut differing, mut waiting, mut rejected, mut missing) =
@@ -53,6 +54,17 @@ pub(super) fn all(
             &format!(
                 "Run `squorum apply {path}` to create them, or remove them from the file. Otherwise, the next node that starts creates them."
             ),
+        ),
+        finding(
+            FindingKind::ResourcesDiffer,
+            pairings
+                .iter()
+                .filter(|it| !it.is_new)
+                .map(|it| it.problem.clone())
+                .collect(),
+            "declared queues can lose their dead letters",
+            "The retention period of a dead letter counts from when the message was first sent.",
+            &format!("Set message-retention-period in {path}, and run `squorum apply {path}`."),
         ),
         finding(
             FindingKind::ResourcesWaiting,
@@ -101,7 +113,7 @@ fn invalid_file(error: &FileError) -> Finding {
             text.lines().nth(1).unwrap_or(&text)
         ),
         "The node uses the last valid version of the file, and would fail to start with this one.",
-        "Correct the file, and check it with `squorum apply FILE --dry-run`.",
+        "Correct the file, and check it with `squorum apply FILE --validate`.",
     )
 }
 

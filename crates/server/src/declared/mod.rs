@@ -19,7 +19,7 @@ use std::time::Duration;
 use squorum_admin::{AdminState, DeclaredResources, Running};
 use squorum_node::Finding;
 use squorum_records::Records;
-use squorum_resources::{Action, Change, Kind, RequestFailed, Scope, Target};
+use squorum_resources::{Action, Change, Kind, Pairing, RequestFailed, Scope, Target};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -147,11 +147,11 @@ impl Reconciler {
         let level = self.running.node.gateway().feature_level();
         let (started, is_first) = (Instant::now(), self.attempted.is_none());
         let target = self.read().await?;
-        let mut changes = target.changes();
+        let (mut changes, pairings) = (target.changes(), target.short_lived_pairings());
         let duration = started.elapsed();
         let due = Vec::from_iter(changes.iter().filter(|it| self.is_due(it, level)).cloned());
         if !due.is_empty() {
-            self.create(target.through(&self.clients.writer), &due)
+            self.create(target.through(&self.clients.writer), &due, &pairings)
                 .await?;
             changes = self.read().await?.changes();
         }
@@ -163,7 +163,7 @@ impl Reconciler {
             .filter_map(|it| self.failures.remove_entry(&key(it)))
             .collect();
         Ok((
-            findings::all(&self.file, &changes, &self.failures, is_first),
+            findings::all(&self.file, &changes, &self.failures, &pairings, is_first),
             duration,
         ))
     }
@@ -183,9 +183,18 @@ impl Reconciler {
         &mut self,
         mut target: Target,
         changes: &[Change],
+        pairings: &[Pairing],
     ) -> Result<(), RequestFailed> {
         let mut created = 0;
         for change in changes {
+            let pairing = pairings
+                .iter()
+                .find(|it| change.kind == Kind::Queue && it.queue == change.name);
+            let refusal = Box::pin(target.check_references(change)).await.err();
+            if let Some(message) = refusal.or_else(|| Some(pairing?.problem.clone())) {
+                self.record_failure(change, message);
+                continue;
+            }
             let Err(failure) = Box::pin(target.make(change)).await else {
                 self.failures.remove(&key(change));
                 match change.action {
@@ -203,25 +212,26 @@ impl Reconciler {
                 self.read().await?;
                 target = target.through(&self.clients.writer.retrying_for(Duration::ZERO));
             }
-            let message = failure.error.to_string();
-            let parent = parent_key(change).and_then(|it| self.failures.get(&it));
-            let needs_upgrade = message.contains("squorum upgrade finish")
-                || parent.is_some_and(|it| it.needs_upgrade);
-            if !needs_upgrade && !self.failures.contains_key(&key(change)) {
-                tracing::warn!(kind = %change.kind, name = change.name, error = message, "cannot create a declared resource");
-            }
-            self.failures.insert(
-                key(change),
-                Failure {
-                    message,
-                    needs_upgrade,
-                },
-            );
+            self.record_failure(change, failure.error.to_string());
         }
         if created > 0 {
             tracing::info!(count = created, "created declared resources");
         }
         Ok(())
+    }
+
+    fn record_failure(&mut self, change: &Change, message: String) {
+        let parent = parent_key(change).and_then(|it| self.failures.get(&it));
+        let needs_upgrade =
+            message.contains("squorum upgrade finish") || parent.is_some_and(|it| it.needs_upgrade);
+        if !needs_upgrade && !self.failures.contains_key(&key(change)) {
+            tracing::warn!(kind = %change.kind, name = change.name, error = message, "cannot create a declared resource");
+        }
+        let failure = Failure {
+            message,
+            needs_upgrade,
+        };
+        self.failures.insert(key(change), failure);
     }
 }
 

@@ -1,24 +1,24 @@
 //! Reads the definitions at an endpoint into the model.
 
 use std::collections::BTreeSet;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde_json::Value;
 use squorum_client::aws::Client;
 use squorum_client::controls::is_ended_pause;
 use squorum_functions::mask_secrets;
 use squorum_schedules::DEFAULT_GROUP;
-use squorum_types::Timestamp;
 use squorum_types::controls::{Control, PREFIX};
 
-use crate::model::schedule::{TARGET_KEYS, split_name, timetable};
+use crate::model::schedule::{TARGET_KEYS, has_ended, now, split_name, timetable};
 use crate::model::{Kind, Resources, Settings, Topic, mapping_name, subscription_name};
-use crate::plan::topics_by_queue;
-use crate::policy;
+use crate::plan::{self, Item};
+use crate::policy::{self, canonical};
 use crate::remote::{
     Existing, RequestFailed, found, mappings, queues, read_all, schedules, subscriptions, topics,
 };
 use crate::scope::Scope;
+
+const PROGRESS_STEP: usize = 64;
 
 /// Selects what to export in addition to the queues.
 #[derive(Clone, Copy, Debug)]
@@ -51,17 +51,16 @@ pub struct Export {
 pub async fn export(client: &Client, options: ExportOptions) -> Result<Export, RequestFailed> {
     let mut export = Export::default();
     let urls = queues::queue_urls(client).await?;
-    let reads = Vec::from_iter(
-        urls.iter()
-            .map(|(name, url)| queues::read(client, name, url, true)),
-    );
-    for (name, queue) in urls.keys().zip(read_all(reads).await?) {
-        if let Some(queue) = queue {
-            export
-                .resources
-                .queues
-                .insert(name.clone(), portable(Kind::Queue, &queue.arn, &queue));
+    let mut progress = crate::progress::reporter("Read", urls.len(), "queues");
+    for batch in Vec::from_iter(&urls).chunks(PROGRESS_STEP) {
+        let reads = batch
+            .iter()
+            .map(|(name, url)| queues::read(client, name, url, true));
+        let (reads, queues) = (Vec::from_iter(reads), &mut export.resources.queues);
+        for ((name, _), queue) in batch.iter().zip(read_all(reads).await?) {
+            queues.extend(queue.map(|it| ((*name).clone(), portable(Kind::Queue, &it.arn, &it))));
         }
+        progress(queues.len());
     }
     if options.topics {
         for (name, arn) in export.unless_missing("SNS", "topics", topics::arns(client).await)? {
@@ -110,14 +109,11 @@ pub async fn export(client: &Client, options: ExportOptions) -> Result<Export, R
 }
 
 fn portable(kind: Kind, own_arn: &str, existing: &Existing) -> Settings {
-    Scope::of_arn(own_arn)
-        .unwrap_or_else(Scope::unknown)
-        .generalize(kind, &existing.settings)
-}
-
-fn now() -> Timestamp {
-    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH);
-    Timestamp(since_epoch.unwrap_or_default().as_millis() as u64)
+    let scope = Scope::of_arn(own_arn).unwrap_or_else(Scope::unknown);
+    let mut settings = scope.generalize(kind, &existing.settings);
+    // A copy does not belong to the file that created the original.
+    settings.set_file(None);
+    settings
 }
 
 /// Returns the reason that a file with this schedule could not be applied, if there is one.
@@ -127,7 +123,7 @@ fn schedule_problem(settings: &Settings) -> Option<&'static str> {
             Some("a resources file cannot express its target")
         }
         Err(_) => Some("Squorum does not support its expression or time zone"),
-        Ok(it) => it.first(now().0).is_none().then_some("it has no runs left"),
+        Ok(_) => has_ended(settings).then_some("it has no runs left"),
     }
 }
 
@@ -156,7 +152,7 @@ impl Export {
         arn: &str,
     ) -> Result<Topic, RequestFailed> {
         let mut settings = portable(Kind::Topic, arn, &topics::read(client, arn, None).await?);
-        if policy::is_topic_default(settings.get("policy"), name) {
+        if canonical(settings.get("policy")) == canonical(&policy::topic_default(name)) {
             settings.remove("policy");
         }
         let mut listed = subscriptions::list(client, arn).await?;
@@ -211,7 +207,8 @@ impl Export {
         let needed = groups
             .into_iter()
             .filter(|it| it.id != DEFAULT_GROUP || it.settings.has("tags"));
-        resources.schedule_groups = needed.map(|it| (it.id, it.settings)).collect();
+        let needed = needed.map(|it| (it.id.clone(), portable(Kind::ScheduleGroup, "", &it)));
+        resources.schedule_groups = needed.collect();
         for schedule in recurring {
             let (name, group) = (&schedule.id, split_name(&schedule.id).0);
             let has_group = group == DEFAULT_GROUP || resources.schedule_groups.contains_key(group);
@@ -222,7 +219,7 @@ impl Export {
                 continue;
             }
             let mut settings = portable(Kind::Schedule, &schedule.arn, &schedule);
-            // A target need not exist, but a file can refer to an undeclared one only by its ARN.
+            // A target may have been deleted, and a file can refer to an undeclared one only by its ARN.
             for (key, service) in [
                 ("queue", "sqs"),
                 ("dead-letter-queue", "sqs"),
@@ -315,7 +312,10 @@ impl Export {
     /// Removes the permissions that applying the subscriptions adds again.
     fn remove_implied_statements(&mut self) {
         let scope = Scope::unknown();
-        for (name, topics) in topics_by_queue(&self.resources) {
+        let subscribed = plan::items(&self.resources)
+            .into_iter()
+            .filter(|it| it.kind == Kind::Queue && !it.topics.is_empty());
+        for Item { name, topics, .. } in subscribed {
             let Some(queue) = self.resources.queues.get_mut(&name) else {
                 continue;
             };

@@ -1,4 +1,4 @@
-//! Queues, topics, subscriptions, event source mappings, schedules and roles as data.
+//! Queues, topics, subscriptions, event source mappings, schedules, users and roles as data.
 //!
 //! [`export`] reads the definitions at an endpoint into [`Resources`], and [`apply`] makes an
 //! endpoint match them. Both use only the public SQS, SNS, Lambda, Scheduler and IAM APIs, so the
@@ -21,6 +21,7 @@ pub mod file;
 pub mod model;
 mod plan;
 mod policy;
+mod progress;
 mod remote;
 mod scope;
 
@@ -28,6 +29,6 @@ pub use self::apply::{ApplyError, ApplyOptions, Report, Target, apply};
 pub use self::commands::Command;
 pub use self::export::{Export, ExportOptions, export};
 pub use self::model::{Kind, Resources, Settings, Topic};
-pub use self::plan::{Action, Change, Difference};
+pub use self::plan::{Action, Change, Difference, Pairing};
 pub use self::remote::{RequestFailed, queue_urls};
 pub use self::scope::Scope;

@@ -4,14 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use serde_json::Value;
+use squorum_client::dead_letters::{RETENTION_SECONDS, check_pairing};
 
+use crate::model::schedule::{TARGET_KEYS, has_ended};
 use crate::model::{
-    Document, ENDPOINT_KEYS, Field, Kind, Resources, Settings, Type, is_empty, mapping_name,
-    subscription_name, without_defaults,
+    Document, ENDPOINT_KEYS, Field, ITEM_FAILURES_TAG, Kind, RETENTION, Resources, Settings, Type,
+    is_empty, mapping_name, subscription_name, without_defaults,
 };
 use crate::policy;
 use crate::remote::Existing;
 use crate::scope::Scope;
+
+const RETENTION_DEFAULT: u64 = 345_600;
 
 /// One declared resource, and its counterpart at the endpoint.
 #[derive(Clone, Debug)]
@@ -22,6 +26,9 @@ pub(crate) struct Item {
     /// The topic of a subscription, or the topics that must be able to send to a queue.
     pub(crate) topics: BTreeSet<String>,
     pub(crate) existing: Option<Existing>,
+    /// Whether the file only refers to the resource by its ARN. Such a resource is never created.
+    pub(crate) is_external: bool,
+    pub(crate) is_dead_letter_queue: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -55,75 +62,116 @@ pub struct Difference {
 impl Change {
     /// Returns `true` if the change makes messages expire earlier, which can delete some at once.
     pub fn shortens_retention(&self) -> bool {
-        let retention = self
-            .differences
-            .iter()
-            .find(|it| it.setting == "message-retention-period");
+        let retention = self.differences.iter().find(|it| it.setting == RETENTION);
         retention.is_some_and(|it| it.to.as_i64() < it.from.as_i64())
     }
+}
+
+/// A queue whose dead letters can expire on arrival.
+#[derive(Debug)]
+pub struct Pairing {
+    pub queue: String,
+    pub problem: String,
+    /// Whether applying the file would cause the problem.
+    pub is_new: bool,
+}
+
+pub(crate) fn short_lived_pairings(items: &[Item], scope: &Scope) -> Vec<Pairing> {
+    let queues = items
+        .iter()
+        .filter(|it| it.kind == Kind::Queue && (!it.is_external || it.existing.is_some()));
+    let queues = BTreeMap::from_iter(queues.map(|it| (it.name.as_str(), it)));
+    let retention = |it: &Settings| it.get(RETENTION).as_u64().unwrap_or(RETENTION_DEFAULT) as u32;
+    let pairing = |source: &&Item| {
+        let settings = source.applied(scope);
+        let dead = queues.get(scope.name_of("sqs", settings.text("dead-letter-queue"))?)?;
+        let check = |one: &Settings, other: &Settings| {
+            check_pairing(&source.name, retention(one), &dead.name, retention(other))
+        };
+        let before = source.existing.as_ref().zip(dead.existing.as_ref());
+        let is_old = before.is_some_and(|(source, dead)| {
+            source.settings.text("dead-letter-queue") == dead.arn
+                && check(&source.settings, &dead.settings).is_err()
+        });
+        let problem = check(&settings, &dead.applied(scope)).err()?;
+        Some(Pairing {
+            queue: source.name.clone(),
+            problem,
+            is_new: !is_old,
+        })
+    };
+    queues.values().filter_map(pairing).collect()
 }
 
 /// Lists the resources so that each comes after those that it refers to. The only exception is a
 /// cycle of dead-letter queues.
 pub(crate) fn items(resources: &Resources) -> Vec<Item> {
-    let item = |kind, name: String, declared: &Settings, topics| Item {
-        kind,
-        name,
+    let item = |kind, name: String, declared: &Settings| Item {
         declared: declared.clone(),
-        topics,
-        existing: None,
+        ..Item::new(kind, name)
     };
-    let (mut items, mut senders, mut listed) =
-        (Vec::new(), topics_by_queue(resources), BTreeSet::new());
+    let users = resources.users.iter();
+    let mut items = Vec::from_iter(users.map(|(name, it)| item(Kind::User, name.clone(), it)));
     for name in role_order(&resources.roles) {
-        items.push(item(
-            Kind::Role,
-            name.to_owned(),
-            &resources.roles[name],
-            BTreeSet::new(),
-        ));
+        items.push(item(Kind::Role, name.to_owned(), &resources.roles[name]));
     }
+    let mut listed = BTreeSet::new();
     for first in resources.queues.keys() {
         let (start, mut next) = (items.len(), first.as_str());
         while let Some(queue) = resources.queues.get(next).filter(|_| listed.insert(next)) {
-            items.push(item(
-                Kind::Queue,
-                next.to_owned(),
-                queue,
-                senders.remove(next).unwrap_or_default(),
-            ));
+            items.push(item(Kind::Queue, next.to_owned(), queue));
             next = queue.text("dead-letter-queue");
         }
         items[start..].reverse();
     }
     for (name, topic) in &resources.topics {
-        items.push(item(
-            Kind::Topic,
-            name.clone(),
-            &topic.settings,
-            BTreeSet::new(),
-        ));
-        for it in &topic.subscriptions {
-            items.push(item(
-                Kind::Subscription,
-                subscription_name(name, it),
-                it,
-                [name.clone()].into(),
-            ));
-        }
+        items.push(item(Kind::Topic, name.clone(), &topic.settings));
+        items.extend(topic.subscriptions.iter().map(|it| Item {
+            topics: [name.clone()].into(),
+            ..item(Kind::Subscription, subscription_name(name, it), it)
+        }));
     }
     let mappings = resources.mappings.iter();
-    items.extend(mappings.map(|it| item(Kind::Mapping, mapping_name(it), it, BTreeSet::new())));
+    items.extend(mappings.map(|it| item(Kind::Mapping, mapping_name(it), it)));
     for (kind, all) in [
         (Kind::ScheduleGroup, &resources.schedule_groups),
         (Kind::Schedule, &resources.schedules),
     ] {
-        items.extend(
-            all.iter()
-                .map(|(name, it)| item(kind, name.clone(), it, BTreeSet::new())),
-        );
+        items.extend(all.iter().map(|(name, it)| item(kind, name.clone(), it)));
     }
+    link(&mut items, &Scope::unknown());
     items
+}
+
+/// Tells each queue which topics send to it and whether it takes dead letters. Returns the queues of
+/// `scope` that the items refer to but do not include.
+pub(crate) fn link(items: &mut [Item], scope: &Scope) -> Vec<Item> {
+    let mut queues = BTreeMap::new();
+    for item in &*items {
+        let declared = item.references(scope);
+        for key in ["queue", "dead-letter-queue"] {
+            if let Some(name) = scope.name_of("sqs", declared.text(key)) {
+                let new = || Item {
+                    is_external: true,
+                    ..Item::new(Kind::Queue, name.to_owned())
+                };
+                let queue = queues.entry(name.to_owned()).or_insert_with(new);
+                queue.is_dead_letter_queue |= key == "dead-letter-queue";
+                queue.topics.extend(
+                    item.topics
+                        .iter()
+                        .filter(|_| item.kind == Kind::Subscription)
+                        .cloned(),
+                );
+            }
+        }
+    }
+    for item in items.iter_mut().filter(|it| it.kind == Kind::Queue) {
+        if let Some(queue) = queues.remove(&item.name) {
+            (item.topics, item.is_dead_letter_queue) = (queue.topics, queue.is_dead_letter_queue);
+        }
+    }
+    queues.into_values().collect()
 }
 
 /// Lists the roles so that each comes after those that its trust policy names, except in a cycle.
@@ -144,26 +192,109 @@ fn role_order(roles: &BTreeMap<String, Settings>) -> Vec<&str> {
     order
 }
 
-/// Returns the topics that send to each queue, as a subscriber or as a dead-letter queue.
-pub(crate) fn topics_by_queue(resources: &Resources) -> BTreeMap<String, BTreeSet<String>> {
-    let mut senders: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for (name, topic) in &resources.topics {
-        for subscription in &topic.subscriptions {
-            for queue in ["queue", "dead-letter-queue"].map(|key| subscription.text(key)) {
-                senders
-                    .entry(queue.to_owned())
-                    .or_default()
-                    .insert(name.clone());
-            }
+impl Item {
+    pub(crate) fn new(kind: Kind, name: String) -> Item {
+        Item {
+            kind,
+            name,
+            declared: Settings::default(),
+            topics: BTreeSet::new(),
+            existing: None,
+            is_external: false,
+            is_dead_letter_queue: false,
         }
     }
-    senders
-}
 
-impl Item {
+    /// Returns a resource that the endpoint has and the file lacks.
+    pub(crate) fn found(kind: Kind, name: String, existing: Existing) -> Item {
+        Item {
+            existing: Some(existing),
+            ..Item::new(kind, name)
+        }
+    }
+
+    /// Returns the declared settings, with the destination of a universal target as `queue` or `topic`.
+    pub(crate) fn references(&self, scope: &Scope) -> Settings {
+        let mut declared = scope.resolve(self.kind, &self.declared);
+        if declared.has("universal-target") {
+            let input: Value = serde_json::from_str(declared.text("input")).unwrap_or_default();
+            let url = input["QueueUrl"].as_str().unwrap_or_default();
+            if let Some((_, name)) = url.rsplit_once(&format!("/{}/", scope.account)) {
+                declared.set("queue", scope.arn("sqs", name));
+            }
+            declared.set("topic", input["TopicArn"].clone());
+        }
+        declared
+    }
+
+    /// Returns the settings that the resource will have after its change.
+    pub(crate) fn applied(&self, scope: &Scope) -> Settings {
+        let current = self.existing.clone().unwrap_or_default();
+        current.settings.with(&self.desired(scope))
+    }
+
+    /// Returns the settings that applying the file leaves although it does not state them, and the
+    /// settings that would remove them.
+    pub(crate) fn undeclared(&self, scope: &Scope) -> (Vec<Difference>, Settings) {
+        let (applied, mut exact) = (self.applied(scope), self.clone());
+        (exact.existing, exact.is_dead_letter_queue) = (None, false);
+        let omitted = applied.fields(self.kind).map(|(field, _)| field);
+        for field in omitted.filter(|field| self.can_reset(field)) {
+            let default = match field.value {
+                _ if !field.default.is_empty() => field.parse(field.default),
+                Type::Queues | Type::Patterns => Value::Array(Vec::new()),
+                Type::Integer(_) if self.kind == Kind::Topic => 0.into(),
+                _ if self.kind == Kind::Topic && field.key == "policy" => {
+                    policy::topic_default(&self.name)
+                }
+                _ => "".into(),
+            };
+            exact.declared.set(field.key, default);
+        }
+        let exact = exact.desired(scope);
+        let [from, to] = [&applied, &exact].map(|it| scope.generalize(self.kind, it));
+        let differing = exact.fields(self.kind);
+        let differing =
+            differing.filter(|(field, it)| !is_satisfied(field, it, applied.get(field.key)));
+        let differences = differing.map(|(field, _)| Difference {
+            setting: field.key,
+            from: from.get(field.key).clone(),
+            to: to.get(field.key).clone(),
+        });
+        (differences.collect(), exact)
+    }
+
+    /// Returns `true` if the file's silence about a setting stands for its default.
+    fn can_reset(&self, field: &Field) -> bool {
+        let object = |it: &Field| it.attribute.split_once('.').map(|(object, _)| object);
+        let mut declared = self.declared.fields(self.kind);
+        match field.key {
+            key if self.declared.has(key) => false,
+            // Resetting these would delete messages, end a pause, disturb other tools or be rejected.
+            RETENTION | "paused" | "enabled" | "tags" | "fifo-throughput-scope" => false,
+            "sqs-managed-sse-enabled" => self.declared.text("kms-master-key-id").is_empty(),
+            key if self.kind == Kind::Schedule => !TARGET_KEYS.contains(&key),
+            // The members of one attribute are always replaced together.
+            _ => object(field).is_none() || declared.all(|(it, _)| object(it) != object(field)),
+        }
+    }
+
     /// Returns the settings that the resource should have, with the ARNs of `scope`.
     pub(crate) fn desired(&self, scope: &Scope) -> Settings {
         let mut desired = scope.resolve(self.kind, &self.declared);
+        let is_tagged = |it: &Settings| it.get("tags")[ITEM_FAILURES_TAG].is_string();
+        if self
+            .existing
+            .as_ref()
+            .is_some_and(|it| is_tagged(&it.settings))
+            && !is_tagged(&desired)
+            && self.kind == Kind::Mapping
+        {
+            desired.set_tag(ITEM_FAILURES_TAG, Some(Value::Null));
+        }
+        if self.is_dead_letter_queue && self.existing.is_none() && !desired.has(RETENTION) {
+            desired.set(RETENTION, RETENTION_SECONDS);
+        }
         if self.kind != Kind::Queue || (self.topics.is_empty() && !desired.has("policy")) {
             return desired;
         }
@@ -173,7 +304,7 @@ impl Item {
             .map_or(&Value::Null, |it| it.settings.get("policy"));
         let base = desired.remove("policy").unwrap_or_else(|| current.clone());
         let queue = scope.arn("sqs", &self.name);
-        // Subscriptions are never deleted, so those that the file no longer has keep their permission.
+        // A subscription that has left the file keeps its permission until both are pruned.
         let mut topics = &policy::granted_topics(&base) | &policy::granted_topics(current);
         let needed = self.topics.iter().map(|name| scope.arn("sns", name));
         topics.extend(needed.filter(|topic| !policy::allows_topic(&base, &queue, topic)));
@@ -181,8 +312,25 @@ impl Item {
         desired
     }
 
+    /// Returns `true` for a schedule whose times are new but all in the past, which endpoints reject.
+    pub(crate) fn is_unschedulable(&self, scope: &Scope) -> bool {
+        let current = self.existing.as_ref().map(|it| &it.settings);
+        let is_new = |key| {
+            self.declared.has(key)
+                && current.is_none_or(|it| it.text(key) != self.declared.text(key))
+        };
+        self.kind == Kind::Schedule
+            && ["expression", "time-zone", "start-date", "end-date"]
+                .into_iter()
+                .any(is_new)
+            && has_ended(&self.applied(scope))
+    }
+
     /// Returns the change that the resource needs, if any. `position` is its index among the items.
     pub(crate) fn change(&self, position: usize, scope: &Scope) -> Option<Change> {
+        if self.is_external && self.existing.is_none() || self.is_unschedulable(scope) {
+            return None;
+        }
         // The settings of a subscription that waits for confirmation can be neither read nor changed.
         if self.existing.as_ref().is_some_and(|it| it.id.is_empty()) {
             return Some(Change {

@@ -85,8 +85,8 @@ pub(crate) fn allows_topic(policy: &Value, queue_arn: &str, topic_arn: &str) -> 
     matches!(decision, PolicyDecision::Allowed(_))
 }
 
-/// Returns `true` if a portable topic policy is the one that SNS gives to a new topic.
-pub(crate) fn is_topic_default(policy: &Value, topic: &str) -> bool {
+/// Returns the portable form of the policy that SNS gives to a new topic.
+pub(crate) fn topic_default(topic: &str) -> Value {
     let actions = [
         "GetTopicAttributes",
         "SetTopicAttributes",
@@ -97,15 +97,21 @@ pub(crate) fn is_topic_default(policy: &Value, topic: &str) -> bool {
         "ListSubscriptionsByTopic",
         "Publish",
     ];
-    let default = json!({"Version": "2008-10-17", "Id": "__default_policy_ID", "Statement": [{
+    json!({"Version": "2008-10-17", "Id": "__default_policy_ID", "Statement": [{
         "Sid": "__default_statement_ID",
         "Effect": "Allow",
         "Principal": {"AWS": "*"},
         "Action": actions.map(|action| format!("SNS:{action}")),
         "Resource": Scope::unknown().arn("sns", topic),
         "Condition": {"StringEquals": {"AWS:SourceOwner": ACCOUNT}},
-    }]});
-    canonical(policy) == canonical(&default)
+    }]})
+}
+
+/// Returns the ARNs that a policy names as principals.
+pub(crate) fn principals(policy: &Value) -> impl Iterator<Item = &str> {
+    let statements = one_or_more(&policy["Statement"]).iter();
+    let named = statements.flat_map(|it| [&it["Principal"]["AWS"], &it["NotPrincipal"]["AWS"]]);
+    named.flat_map(one_or_more).filter_map(Value::as_str)
 }
 
 /// Removes the differences in notation that services introduce when they store an access policy.

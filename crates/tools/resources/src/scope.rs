@@ -53,6 +53,11 @@ impl Scope {
         )
     }
 
+    /// Returns the name in an ARN, if the resource belongs to this scope.
+    pub(crate) fn name_of<'a>(&self, service: &str, arn: &'a str) -> Option<&'a str> {
+        arn.strip_prefix(&self.arn(service, ""))
+    }
+
     /// Replaces the names of resources and the placeholders with the ARNs and IDs of this scope.
     pub(crate) fn resolve(&self, kind: Kind, settings: &Settings) -> Settings {
         rewrite(kind, settings, |value, text| match prefix(value) {

@@ -1,14 +1,16 @@
-//! Makes an endpoint match a set of definitions, without deleting anything.
+//! Makes an endpoint match a set of definitions.
 
 mod preflight;
 mod read;
 mod target;
+mod undeclared;
 
 use squorum_client::aws::Client;
 
 pub use self::target::Target;
+pub(crate) use self::undeclared::{UNCHECKED, Undeclared};
 use crate::model::Resources;
-use crate::plan::{Action, Change};
+use crate::plan::Change;
 use crate::remote::RequestFailed;
 use crate::scope::Scope;
 
@@ -61,11 +63,7 @@ pub async fn apply(
     options: ApplyOptions,
 ) -> Result<Report, ApplyError> {
     let mut target = Box::pin(Target::read(client, resources, None)).await?;
-    let mut changes = target.changes();
-    changes.retain(|it| options.request_confirmations || it.action != Action::Confirm);
-    // Nothing depends on a confirmation request, so one that fails must not hold up other changes.
-    changes.sort_by_key(|it| it.action == Action::Confirm);
-    Box::pin(target.preflight(&changes)).await?;
+    let changes = Box::pin(target.plan(options.request_confirmations)).await?;
     if !options.dry_run {
         let shortened = Vec::from_iter(
             changes
@@ -88,7 +86,7 @@ pub async fn apply(
         }
     }
     Ok(Report {
-        unchanged: target.items.len() - changes.len(),
+        unchanged: target.unchanged(&changes),
         scope: target.scope,
         changes,
         warnings: target.warnings,

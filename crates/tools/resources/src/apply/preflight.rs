@@ -6,77 +6,65 @@ use std::collections::btree_map::Entry;
 use squorum_client::reference::DEFAULT_SCHEDULE_ROLE;
 use squorum_schedules::SERVICE_PRINCIPAL;
 
+use super::target::with_role;
 use super::{ApplyError, Target};
-use crate::model::Kind;
-use crate::plan::{Action, Change, Item};
-use crate::remote::{mappings, queues, roles, subscriptions};
+use crate::file::permits;
+use crate::model::{Kind, Settings};
+use crate::plan::{Action, Change, Item, Pairing, short_lived_pairings};
+use crate::policy;
+use crate::remote::identities::{Identity, TRUST};
+use crate::remote::{found, mappings, schedules, subscriptions, topics};
 use crate::scope::Scope;
 
 const VISIBILITY_TIMEOUT: &str = "visibility-timeout";
 const VISIBILITY_TIMEOUT_DEFAULT: i64 = 30;
 
 impl Target {
+    /// Returns the changes to make, unless the endpoint would reject one of them.
+    pub(crate) async fn plan(&self, with_confirmations: bool) -> Result<Vec<Change>, ApplyError> {
+        let mut changes = self.changes();
+        changes.retain(|it| with_confirmations || it.action != Action::Confirm);
+        // Nothing depends on a confirmation request, so one that fails must not hold up other changes.
+        changes.sort_by_key(|it| it.action == Action::Confirm);
+        Box::pin(self.preflight(&changes)).await?;
+        Ok(changes)
+    }
+
     /// Checks what depends on the endpoint's settings. A check that the user is not allowed to make is
     /// skipped, because the user may still be allowed to make the change.
-    pub(super) async fn preflight(&self, changes: &[Change]) -> Result<(), ApplyError> {
-        Box::pin(self.check_default_role(changes)).await?;
-        let needs_check = |change: &&Change| {
-            let declared = &self.items[change.item].declared;
-            change.action != Action::Confirm && (declared.has("function") || declared.has("url"))
-        };
-        let changes = Vec::from_iter(changes.iter().filter(needs_check));
-        let scope = match &self.scope {
-            None if !changes.is_empty() => roles::scope(&self.client).await.ok(),
-            known => known.clone(),
-        };
+    async fn preflight(&self, changes: &[Change]) -> Result<(), ApplyError> {
+        let scope = self.scope.as_ref();
         let mut timeouts = BTreeMap::new();
-        for change in changes {
+        for change in changes.iter().filter(|it| it.action != Action::Confirm) {
             let item = &self.items[change.item];
             let function = item.declared.text("function");
             let timeout = match timeouts.entry(function) {
                 Entry::Occupied(known) => *known.get(),
-                Entry::Vacant(new) => {
-                    *new.insert(self.function_timeout(item, scope.as_ref()).await?)
-                }
+                Entry::Vacant(new) => *new.insert(self.function_timeout(item, scope).await?),
             };
-            let checked = match (&scope, timeout, item.topics.first()) {
+            let checked = match (scope, timeout, item.topics.first()) {
                 (Some(scope), Some(timeout), _) if item.kind == Kind::Mapping => {
-                    Box::pin(self.check_visibility(item, scope, timeout)).await
+                    self.check_visibility(item, scope, timeout)
                 }
-                (Some(scope), _, Some(topic)) if function.is_empty() && item.existing.is_none() => {
+                (Some(scope), _, Some(topic))
+                    if item.declared.has("url") && item.existing.is_none() =>
+                {
                     let url = item.desired(scope).text("url").to_owned();
                     Box::pin(subscriptions::check_url(&self.client, scope, topic, &url)).await
                 }
+                (Some(scope), ..) if item.kind == Kind::Schedule => {
+                    Box::pin(self.check_schedule(item, scope)).await
+                }
+                (Some(scope), ..) => Box::pin(self.check_identities(change, scope)).await,
                 _ => Ok(()),
             };
+            let checked = Box::pin(self.check_references(change)).await.and(checked);
             checked.map_err(|reason| ApplyError::Rejected {
                 change: Box::new(change.clone()),
                 reason,
             })?;
         }
         Ok(())
-    }
-
-    /// Fails if a new schedule names no role, and the endpoint has roles but not the default one.
-    async fn check_default_role(&self, changes: &[Change]) -> Result<(), ApplyError> {
-        let is_default = |it: &Item| it.kind == Kind::Role && it.name == DEFAULT_SCHEDULE_ROLE;
-        let mut new = changes
-            .iter()
-            .filter(|it| it.kind == Kind::Schedule && it.action == Action::Create);
-        let change = new.find(|it| !self.items[it.item].declared.has("role"));
-        let Some(change) = change.filter(|_| !self.items.iter().any(is_default)) else {
-            return Ok(());
-        };
-        match roles::read(&self.client, DEFAULT_SCHEDULE_ROLE, false).await {
-            Err(failure) if failure.error.is_not_found() => Err(ApplyError::Rejected {
-                change: Box::new(change.clone()),
-                reason: format!(
-                    "its default role `{DEFAULT_SCHEDULE_ROLE}` does not exist; set role to a role \
-                     that trusts {SERVICE_PRINCIPAL} and may send to the target"
-                ),
-            }),
-            _ => Ok(()),
-        }
     }
 
     /// Returns the timeout of the function that an item calls. Fails if a new item names a function
@@ -93,8 +81,9 @@ impl Target {
             Some(scope) if is_arn => item.desired(scope).text("function").to_owned(),
             _ => name.to_owned(),
         };
+        let is_own = !is_arn || scope.is_some_and(|it| it.name_of("lambda", &function).is_some());
         match mappings::function_timeout(&self.client, &function).await {
-            Err(error) if error.is_not_found() && item.existing.is_none() && !is_arn => {
+            Err(error) if error.is_not_found() && item.existing.is_none() && is_own => {
                 Err(ApplyError::MissingFunction(function))
             }
             timeout => Ok(timeout.ok().flatten()),
@@ -102,18 +91,17 @@ impl Target {
     }
 
     /// Checks that the queue of a mapping hides a message for as long as the function may run.
-    async fn check_visibility(
-        &self,
-        mapping: &Item,
-        scope: &Scope,
-        timeout: i64,
-    ) -> Result<(), String> {
-        let desired = mapping.desired(scope);
-        let Some(name) = desired.text("queue").strip_prefix(&scope.arn("sqs", "")) else {
+    fn check_visibility(&self, mapping: &Item, scope: &Scope, timeout: i64) -> Result<(), String> {
+        let Some(queue) = self.queue_of(&mapping.desired(scope), "queue") else {
             return Ok(());
         };
-        match self.visibility_timeout(name).await {
-            Some(visibility) if visibility < timeout => Err(format!(
+        let (name, settings) = (&queue.name, queue.applied(scope));
+        match settings
+            .get(VISIBILITY_TIMEOUT)
+            .as_i64()
+            .unwrap_or(VISIBILITY_TIMEOUT_DEFAULT)
+        {
+            visibility if visibility < timeout => Err(format!(
                 "the visibility timeout of the queue {name} is {visibility} seconds, which is less \
                  than the function's timeout of {timeout} seconds; raise {VISIBILITY_TIMEOUT}"
             )),
@@ -121,27 +109,124 @@ impl Target {
         }
     }
 
-    /// Returns the visibility timeout that a queue will have after the changes.
-    async fn visibility_timeout(&self, name: &str) -> Option<i64> {
-        let mut items = self.items.iter();
-        let Some(queue) = items.find(|it| it.kind == Kind::Queue && it.name == name) else {
-            let url = queues::queue_urls(&self.client).await.ok()?.remove(name)?;
-            let queue = queues::read(&self.client, name, &url, false).await.ok()?;
-            return queue.settings.get(VISIBILITY_TIMEOUT).as_i64();
-        };
-        let current = || {
-            queue
-                .existing
-                .as_ref()?
-                .settings
-                .get(VISIBILITY_TIMEOUT)
-                .as_i64()
-        };
-        let declared = queue.declared.get(VISIBILITY_TIMEOUT).as_i64();
-        Some(
-            declared
-                .or_else(current)
-                .unwrap_or(VISIBILITY_TIMEOUT_DEFAULT),
+    pub(super) fn item(&self, kind: Kind, name: &str) -> Option<&Item> {
+        self.items
+            .iter()
+            .find(|it| it.kind == kind && it.name == name)
+    }
+
+    /// Returns the queue that a setting refers to, unless it is in another account or region.
+    fn queue_of(&self, settings: &Settings, key: &str) -> Option<&Item> {
+        self.item(
+            Kind::Queue,
+            self.known_scope().name_of("sqs", settings.text(key))?,
         )
+    }
+
+    /// Checks that the queues and the topic that a change refers to exist or are declared, and that a
+    /// new dead-letter queue is usable.
+    pub async fn check_references(&self, change: &Change) -> Result<(), String> {
+        let (item, scope) = (&self.items[change.item], self.known_scope());
+        let declared = item.references(&scope);
+        let is_missing = |it: &&Item| it.is_external && it.existing.is_none();
+        for key in ["queue", "dead-letter-queue"] {
+            if let Some(queue) = self.queue_of(&declared, key).filter(is_missing) {
+                return Err(format!(
+                    "the queue {} does not exist; declare it or correct its name",
+                    queue.name
+                ));
+            }
+        }
+        if let Some(name) = scope.name_of("sns", declared.text("topic"))
+            && self.item(Kind::Topic, name).is_none()
+            && let Ok(None) = found(
+                topics::read(
+                    &self.client,
+                    declared.text("topic"),
+                    Some(&Settings::default()),
+                )
+                .await,
+            )
+        {
+            return Err(format!(
+                "the topic {name} does not exist; declare it or correct its name"
+            ));
+        }
+        let is_new_pair = change
+            .differences
+            .iter()
+            .any(|it| it.setting == "dead-letter-queue");
+        match self
+            .queue_of(&declared, "dead-letter-queue")
+            .filter(|_| item.kind == Kind::Queue && is_new_pair)
+        {
+            Some(dead) if !permits(&dead.applied(&scope), &item.name) => Err(format!(
+                "the redrive-permission of {} does not let this queue use it as a dead-letter queue",
+                dead.name
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// Finds the queues whose dead-letter queue would not keep messages longer than they do.
+    pub fn short_lived_pairings(&self) -> Vec<Pairing> {
+        short_lived_pairings(&self.items, &self.known_scope())
+    }
+
+    /// Checks that the users and roles that a change names exist or are declared.
+    async fn check_identities(&self, change: &Change, scope: &Scope) -> Result<(), String> {
+        let item = &self.items[change.item];
+        if let (Kind::Role | Kind::User, Some(failure)) = (item.kind, &self.iam_failure) {
+            return Err(failure.clone());
+        }
+        let desired = item.desired(scope);
+        let changed = change.differences.iter().map(|it| desired.get(it.setting));
+        for arn in Vec::from_iter(changed.flat_map(policy::principals)) {
+            let (kind, name) = match scope.name_of("iam", arn).and_then(|it| it.split_once('/')) {
+                Some(("user", path)) => (Kind::User, path.rsplit('/').next().unwrap_or(path)),
+                Some(("role", path)) => (Kind::Role, path.rsplit('/').next().unwrap_or(path)),
+                _ => continue,
+            };
+            if self.item(kind, name).is_none()
+                && let Ok(None) = found(Identity(&self.client, kind, name).read(false).await)
+            {
+                return Err(format!(
+                    "its policy names the {kind} {name}, which does not exist"
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    async fn check_schedule(&self, item: &Item, scope: &Scope) -> Result<(), String> {
+        let current = item.existing.clone().unwrap_or_default().settings;
+        let mut settings = with_role(&schedules::merged(&current, &item.desired(scope)), scope);
+        if item.existing.is_none() {
+            settings.set_file(self.file.as_deref());
+        }
+        let name = settings.text("role").rsplit('/').next().unwrap_or_default();
+        if let Some(role) = self
+            .item(Kind::Role, name)
+            .filter(|_| *settings.get("enabled") != false)
+        {
+            let trust = role.declared.get(TRUST).to_string();
+            if !trust.contains(SERVICE_PRINCIPAL) && !trust.contains("\"*\"") {
+                return Err(format!(
+                    "the {TRUST} of its role {name} does not allow {SERVICE_PRINCIPAL}"
+                ));
+            }
+            // The endpoint does not know the declared role yet, and a disabled schedule needs none.
+            settings.set("enabled", false);
+        }
+        let is_default = settings
+            .text("role")
+            .ends_with(&format!("/{DEFAULT_SCHEDULE_ROLE}"));
+        match schedules::check(&self.client, &item.name, &settings).await {
+            Some(error) if is_default && error.contains("does not exist") => Err(format!(
+                "its default role `{DEFAULT_SCHEDULE_ROLE}` does not exist; set role to a role that \
+                 trusts {SERVICE_PRINCIPAL} and may send to the target"
+            )),
+            error => error.map_or(Ok(()), Err),
+        }
     }
 }

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use squorum_schedules::DEFAULT_GROUP;
 
 use super::Target;
-use crate::model::Kind;
-use crate::plan::Item;
+use crate::model::{Kind, subscription_name};
+use crate::plan::{Item, link};
+use crate::remote::identities::{self, Identity};
 use crate::remote::{
-    Existing, RequestFailed, found, mappings, queues, read_all, roles, schedules, subscriptions,
-    topics,
+    Existing, RequestFailed, found, mappings, queues, read_all, schedules, subscriptions, topics,
 };
 use crate::scope::Scope;
 
@@ -33,9 +33,11 @@ impl Target {
 
     /// Finds the queues in a list, because `GetQueueUrl` creates a missing queue at an endpoint that
     /// creates queues on first use.
-    pub(super) async fn read_queues(&mut self) -> Result<(), RequestFailed> {
+    pub(super) async fn read_queues(&mut self, external: bool) -> Result<(), RequestFailed> {
         let mut positions = self.positions(Kind::Queue);
-        if positions.is_empty() {
+        positions.retain(|index| self.items[*index].is_external == external);
+        // Even for a file without queues, the list shows whether the endpoint is an SQS server.
+        if positions.is_empty() && (external || !self.is_complete) {
             return Ok(());
         }
         let urls = match queues::queue_urls(&self.client).await {
@@ -50,7 +52,9 @@ impl Target {
                 &self.client,
                 &it.name,
                 &urls[&it.name],
-                it.declared.has("tags") || it.declared.controls().next().is_some(),
+                (self.is_complete && !external)
+                    || it.declared.has("tags")
+                    || it.declared.controls().next().is_some(),
             )
         }));
         let found = read_all(reads).await?;
@@ -84,7 +88,8 @@ impl Target {
                 .map(|index| scope.arn("sns", &self.items[*index].name)),
         );
         let read = |(index, arn): (&usize, _)| {
-            topics::read(&self.client, arn, Some(&self.items[*index].declared))
+            let declared = Some(&self.items[*index].declared);
+            topics::read(&self.client, arn, declared.filter(|_| !self.is_complete))
         };
         let reads = Vec::from_iter(
             positions
@@ -111,19 +116,21 @@ impl Target {
             .iter()
             .take_while(|it| it.kind == Kind::Subscription)
             .count();
-        if count == 0 {
+        if count == 0 && !self.is_complete {
             return Ok(());
         }
         let arn = scope.arn("sns", &self.items[topic].name);
         let mut listed = found(subscriptions::list(&self.client, &arn).await)?.unwrap_or_default();
         listed.sort_by_key(|it| it.arn.is_none());
         let (mut positions, mut reads) = (Vec::new(), Vec::new());
+        let mut others = Vec::from_iter(&listed);
         let (mut declared, mut similar) = (BTreeSet::new(), BTreeMap::new());
         for index in topic + 1..=topic + count {
             let desired = self.items[index].desired(scope);
             for it in listed.iter().filter(|it| it.matches(&desired)) {
                 if !subscriptions::has_other_password(&self.client, it, &desired).await? {
                     declared.extend(&it.arn);
+                    others.retain(|other| !std::ptr::eq(*other, it));
                     positions.push(index);
                     reads.push(subscriptions::read(&self.client, it));
                     break;
@@ -142,23 +149,41 @@ impl Target {
                 self.items[index].name
             ));
         }
+        for it in others {
+            let mut existing = Existing {
+                id: it.arn.clone().unwrap_or_default(),
+                ..Existing::default()
+            };
+            existing
+                .settings
+                .set(it.key().unwrap_or("url"), it.endpoint.as_str());
+            let settings = scope.generalize(Kind::Subscription, &existing.settings);
+            let name = subscription_name(&self.items[topic].name, &settings);
+            self.other_subscriptions
+                .push(Item::found(Kind::Subscription, name, existing));
+        }
         self.store(&positions, found);
         Ok(())
     }
 
-    pub(super) async fn read_roles(&mut self) -> Result<(), RequestFailed> {
-        let positions = self.positions(Kind::Role);
+    pub(super) async fn read_identities(&mut self) -> Result<(), RequestFailed> {
+        let positions = [Kind::User, Kind::Role]
+            .map(|kind| self.positions(kind))
+            .concat();
         if self.scope.is_none() && !positions.is_empty() {
-            self.scope = Some(roles::scope(&self.client).await?);
+            self.scope = Some(identities::scope(&self.client).await?);
         }
         let declared = positions.iter().map(|index| &self.items[*index]);
-        let reads = Vec::from_iter(
-            declared.map(|it| roles::read(&self.client, &it.name, it.declared.has("policy"))),
-        );
+        let reads = Vec::from_iter(declared.map(|it| {
+            Identity(&self.client, it.kind, &it.name)
+                .read(self.is_complete || it.declared.has("policy"))
+        }));
         match read_all(reads).await {
             // A cluster without root keys has no roles. Creating them reports the problem, and does
             // not keep a node from creating the other resources.
-            Err(failure) if failure.error.lacks_root_keys() => {}
+            Err(failure) if failure.error.lacks_root_keys() => {
+                self.iam_failure = Some(failure.error.to_string())
+            }
             found => self.store(&positions, found?),
         }
         Ok(())
@@ -182,6 +207,29 @@ impl Target {
             // The ARN of a schedule's role needs the account, and the default group always exists.
             let group = schedules::read_group(&self.client, DEFAULT_GROUP, false).await?;
             self.learn_scope(&group.unwrap_or_default().arn);
+        }
+        Ok(())
+    }
+
+    /// Reads the queues that the file only refers to by their ARNs, and adds them before the other items.
+    pub(super) async fn read_references(&mut self) -> Result<(), RequestFailed> {
+        let needs_scope = |it: &Item| {
+            let is_arn = |key| it.declared.text(key).starts_with("arn:");
+            ["function", "url", "policy"]
+                .iter()
+                .any(|key| it.declared.has(key))
+                || ["queue", "dead-letter-queue"].into_iter().any(is_arn)
+        };
+        if self.scope.is_none() && self.items.iter().any(needs_scope) {
+            self.scope = identities::scope(&self.client).await.ok();
+        }
+        let scope = self.known_scope();
+        let external = link(&mut self.items, &scope);
+        self.items.splice(..0, external);
+        match Box::pin(self.read_queues(true)).await {
+            // A user may be allowed to refer to a queue without being allowed to read it.
+            Err(failure) if failure.error.is_denied() => self.items.retain(|it| !it.is_external),
+            read => read?,
         }
         Ok(())
     }

@@ -6,7 +6,8 @@ use squorum_client::reference::DEFAULT_SCHEDULE_ROLE;
 use crate::model::{Kind, Resources, Settings};
 use crate::plan::{self, Action, Change, Item};
 use crate::remote::{
-    Existing, RequestFailed, mappings, queues, roles, schedules, subscriptions, topics,
+    Existing, RequestFailed, identities::Identity, mappings, queues, schedules, subscriptions,
+    topics,
 };
 use crate::scope::{Scope, is_scoped};
 
@@ -16,9 +17,17 @@ const REDRIVE: [&str; 2] = ["dead-letter-queue", "max-receive-count"];
 #[derive(Debug)]
 pub struct Target {
     pub(super) client: Client,
-    pub(super) scope: Option<Scope>,
-    pub(super) items: Vec<Item>,
-    pub(super) warnings: Vec<String>,
+    pub(crate) scope: Option<Scope>,
+    pub(crate) items: Vec<Item>,
+    pub(crate) warnings: Vec<String>,
+    /// The name of the file.
+    pub(super) file: Option<String>,
+    /// Whether the settings that the file omits are read too, which needs more permissions.
+    pub(super) is_complete: bool,
+    /// The subscriptions of declared topics that the file lacks.
+    pub(super) other_subscriptions: Vec<Item>,
+    /// The reason that the endpoint has no users and roles.
+    pub(super) iam_failure: Option<String>,
     /// The queues whose redrive policy waits for its dead-letter queue, which happens only in a cycle.
     waiting: Vec<usize>,
 }
@@ -31,18 +40,32 @@ impl Target {
         resources: &Resources,
         scope: Option<Scope>,
     ) -> Result<Target, RequestFailed> {
+        Target::load(client, resources, scope, false).await
+    }
+
+    pub(crate) async fn load(
+        client: &Client,
+        resources: &Resources,
+        scope: Option<Scope>,
+        is_complete: bool,
+    ) -> Result<Target, RequestFailed> {
         let mut target = Target {
             client: client.clone(),
             scope,
             items: plan::items(resources),
             warnings: Vec::new(),
+            file: resources.name.clone(),
+            is_complete,
+            other_subscriptions: Vec::new(),
+            iam_failure: None,
             waiting: Vec::new(),
         };
-        Box::pin(target.read_queues()).await?;
+        Box::pin(target.read_queues(false)).await?;
         Box::pin(target.read_topics()).await?;
         Box::pin(target.read_mappings()).await?;
-        Box::pin(target.read_roles()).await?;
+        Box::pin(target.read_identities()).await?;
         Box::pin(target.read_schedules()).await?;
+        Box::pin(target.read_references()).await?;
         Ok(target)
     }
 
@@ -62,6 +85,12 @@ impl Target {
         items
             .filter_map(|(position, item)| item.change(position, &scope))
             .collect()
+    }
+
+    /// Returns the number of declared resources that none of `changes` affects.
+    pub(crate) fn unchanged(&self, changes: &[Change]) -> usize {
+        let changed = changes.iter().filter(|it| !self.items[it.item].is_external);
+        self.items.iter().filter(|it| !it.is_external).count() - changed.count()
     }
 
     /// Makes one of the [`changes`](Self::changes).
@@ -95,7 +124,7 @@ impl Target {
         Ok(())
     }
 
-    fn known_scope(&self) -> Scope {
+    pub(super) fn known_scope(&self) -> Scope {
         self.scope.clone().unwrap_or_else(Scope::unknown)
     }
 
@@ -124,6 +153,9 @@ impl Target {
         for key in &later {
             settings.remove(key);
         }
+        if let Some(file) = &self.file {
+            settings.set_file(Some(file));
+        }
         let mut created = Existing::default();
         match item.kind {
             Kind::Queue => {
@@ -141,16 +173,14 @@ impl Target {
             Kind::Subscription => {
                 subscriptions::create(client, &topic_of(item, &scope), &settings).await?;
             }
-            Kind::Role => roles::create(client, &item.name, &settings).await?,
+            Kind::Role | Kind::User => {
+                Identity(client, item.kind, &item.name)
+                    .create(&settings)
+                    .await?
+            }
             Kind::ScheduleGroup => schedules::create_group(client, &item.name, &settings).await?,
             Kind::Schedule => {
-                if !settings.has("role") {
-                    settings.set(
-                        "role",
-                        scope.arn("iam", &format!("role/{DEFAULT_SCHEDULE_ROLE}")),
-                    );
-                }
-                schedules::create(client, &item.name, &settings).await?;
+                schedules::create(client, &item.name, &with_role(&settings, &scope)).await?;
             }
             Kind::Mapping => {
                 if self.scope.is_none() {
@@ -165,23 +195,42 @@ impl Target {
     }
 
     async fn update(&self, index: usize, keys: &[&str]) -> Result<(), RequestFailed> {
-        let (item, client) = (&self.items[index], &self.client);
+        let item = &self.items[index];
+        self.set(item, &item.desired(&self.known_scope()), keys)
+            .await
+    }
+
+    pub(super) async fn set(
+        &self,
+        item: &Item,
+        settings: &Settings,
+        keys: &[&str],
+    ) -> Result<(), RequestFailed> {
+        let client = &self.client;
         let Some(existing) = item.existing.as_ref().filter(|_| !keys.is_empty()) else {
             return Ok(());
         };
-        let settings = item.desired(&self.known_scope());
         match item.kind {
-            Kind::Queue => queues::update(client, &item.name, &existing.id, &settings, keys).await,
-            Kind::Topic => topics::update(client, &existing.id, &settings, keys).await,
-            Kind::Subscription => {
-                subscriptions::update(client, &existing.id, &settings, keys).await
+            Kind::Queue => queues::update(client, &item.name, &existing.id, settings, keys).await,
+            Kind::Topic => topics::update(client, &existing.id, settings, keys).await,
+            Kind::Subscription => subscriptions::update(client, &existing.id, settings, keys).await,
+            Kind::Role | Kind::User => {
+                Identity(client, item.kind, &item.name)
+                    .update(settings, keys)
+                    .await
             }
-            Kind::Role => roles::update(client, &item.name, &settings, keys).await,
-            Kind::ScheduleGroup => schedules::tag_group(client, existing, &settings).await,
-            Kind::Schedule => schedules::update(client, existing, &settings).await,
-            Kind::Mapping => mappings::update(client, existing, &settings, keys).await,
+            Kind::ScheduleGroup => schedules::tag_group(client, existing, settings).await,
+            Kind::Schedule => schedules::update(client, existing, settings).await,
+            Kind::Mapping => mappings::update(client, existing, settings, keys).await,
         }
     }
+}
+
+/// Gives a schedule the default role unless it has another.
+pub(super) fn with_role(schedule: &Settings, scope: &Scope) -> Settings {
+    let mut defaults = Settings::default();
+    defaults.set("role", DEFAULT_SCHEDULE_ROLE);
+    scope.resolve(Kind::Schedule, &defaults).with(schedule)
 }
 
 /// Returns the ARN of a subscription's topic.

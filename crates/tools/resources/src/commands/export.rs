@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
 use squorum_client::output::complain;
+use squorum_client::signals::exit_with_advice;
 use squorum_types::printable;
 
 use super::{Connection, fail, print};
@@ -40,6 +41,9 @@ enum Format {
 }
 
 pub(super) async fn run(arguments: Arguments) -> ExitCode {
+    if let Err(error) = exit_with_advice("nothing was exported or changed".to_owned()) {
+        return fail(error);
+    }
     let client = match arguments.connection.open(None).await {
         Ok(client) => client,
         Err(error) => return fail(error),

@@ -3,22 +3,23 @@
 mod apply;
 mod export;
 
-use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use squorum_client::aws::{CallError, Client, ClientOptions};
+use squorum_client::connection::ConnectionArguments;
 use squorum_client::output::print_result;
-use squorum_client::transport::{CONNECTION_HEADING, default_endpoint, parse_endpoint};
+use squorum_client::transport::{CONNECTION_HEADING, parse_endpoint};
 use squorum_client::{Address, block_on};
 use squorum_types::Region;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Create and update the queues, topics, mappings, schedules and roles that a file declares
+    /// Create and update the queues, topics, mappings, schedules, users and roles that a file declares
     ///
-    /// Nothing is deleted, and settings that the file omits keep their values. If the file has a
-    /// mistake, nothing is applied. The endpoint can be Squorum, Amazon SQS or an emulator.
+    /// What the endpoint has beyond the file is listed, and only --prune removes it. If the file has a
+    /// mistake, nothing is applied. The exit status is 1 if --check finds a difference, and 2 after an
+    /// error. The endpoint can be Squorum, Amazon SQS or an emulator.
     Apply(apply::Arguments),
     /// Print the queues, topics, mappings and recurring schedules of an endpoint as a resources file
     ///
@@ -40,9 +41,8 @@ impl Command {
 
 #[derive(Debug, Args)]
 struct Connection {
-    /// URL of the SQS endpoint [default: AWS_ENDPOINT_URL_SQS, or http://localhost:9324]
-    #[arg(long, env = "AWS_ENDPOINT_URL", value_name = "URL", value_parser = parse_endpoint, help_heading = CONNECTION_HEADING)]
-    endpoint_url: Option<Address>,
+    #[command(flatten)]
+    common: ConnectionArguments,
 
     /// URL of the SNS endpoint [default: --endpoint-url or, for Amazon SQS, the SNS host of its region]
     #[arg(long, value_name = "URL", value_parser = parse_endpoint, help_heading = CONNECTION_HEADING)]
@@ -60,28 +60,19 @@ struct Connection {
     /// the AWS configuration]
     #[arg(long, value_name = "REGION", value_parser = region, help_heading = CONNECTION_HEADING)]
     region: Option<Region>,
-
-    /// AWS profile with the credentials [default: the credentials in the environment, or AWS_PROFILE]
-    #[arg(long, value_name = "NAME", help_heading = CONNECTION_HEADING)]
-    profile: Option<String>,
-
-    /// PEM file of the CA that signed the endpoint's certificate [default: AWS_CA_BUNDLE, the profile's
-    /// ca_bundle, or the system's CAs]
-    #[arg(long, env = "SQUORUM_CA", value_name = "FILE", help_heading = CONNECTION_HEADING)]
-    ca: Option<PathBuf>,
 }
 
 impl Connection {
     async fn open(&self, declared_region: Option<&Region>) -> Result<Client, CallError> {
-        let endpoint = self.endpoint_url.clone().map_or_else(default_endpoint, Ok);
+        let endpoint = self.common.endpoint();
         let options = ClientOptions {
             sns: self.sns_endpoint_url.clone(),
             lambda: self.lambda_endpoint_url.clone(),
             scheduler: self.scheduler_endpoint_url.clone(),
             region: self.region.as_ref().or(declared_region).cloned(),
-            profile: self.profile.clone(),
-            ca: self.ca.clone(),
-            ..ClientOptions::new(endpoint.map_err(CallError::Setup)?)
+            profile: self.common.profile().map(str::to_owned),
+            ca: self.common.ca_file(),
+            ..ClientOptions::new(endpoint.map_err(|error| CallError::Setup(error.to_string()))?)
         };
         Client::connect(options).await
     }

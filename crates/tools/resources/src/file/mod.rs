@@ -33,8 +33,9 @@ use squorum_types::parse_cost;
 use squorum_types::printable::line;
 
 pub use self::nearest::{excerpt, suggestion};
+pub(crate) use self::rules::permits;
 pub use self::tree::{Node, Shape, parse_toml};
-pub use self::values::describe;
+pub use self::values::{boolean, describe, whole_number};
 pub use self::write::{to_json, to_toml};
 use crate::model::Resources;
 

@@ -53,6 +53,7 @@ pub(super) fn advice(text: &str) -> Option<String> {
         "\n[queues",
         "\n[topics",
         "\n[roles",
+        "\n[users",
         "\"queues\":",
         "\"topics\":",
     ]) {

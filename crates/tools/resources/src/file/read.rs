@@ -6,16 +6,21 @@ use serde_json::Value;
 use squorum_functions::mask_password;
 use squorum_schedules::{DEFAULT_GROUP, is_valid_name};
 use squorum_topics::TopicArn;
+use squorum_types::limits::TAGS_MAX;
 use squorum_types::{AccountId, QueueName, Region};
 
 use super::nearest::{excerpt, key_suggestion, suggestion};
 use super::tree::{Node, Shape};
 use super::{Mistake, rules, values};
 use crate::model::schedule::{join_name, split_name};
-use crate::model::{Kind, Resources, Settings, Topic, mapping_name, subscription_name};
+use crate::model::{
+    ITEM_FAILURES_TAG, Kind, Resources, Settings, Topic, mapping_name, subscription_name,
+};
 use crate::scope::Scope;
 
-const TOP_LEVEL_KEYS: [&str; 8] = [
+const TOP_LEVEL_KEYS: [&str; 10] = [
+    "name",
+    "users",
     "queues",
     "topics",
     "mappings",
@@ -25,12 +30,14 @@ const TOP_LEVEL_KEYS: [&str; 8] = [
     "account",
     "region",
 ];
+const NAME_RULE: &str = "must consist of 1 to 64 letters, digits and the characters -_.";
 /// Reading stops at this number of mistakes, because finding suggestions takes time.
 const MISTAKES_MAX: usize = 200;
 
 #[derive(Default)]
 struct Reader {
     names: values::Names,
+    is_named: bool,
     /// The account and region whose ARNs in the file stand for those of the target.
     origin: Option<Scope>,
     /// The line on which each subscription, mapping, schedule and role was first declared.
@@ -38,8 +45,9 @@ struct Reader {
     mistakes: Vec<Mistake>,
 }
 
-pub(super) fn resources(root: &Node) -> Result<Resources, Vec<Mistake>> {
-    let (mut reader, mut resources) = (Reader::default(), Resources::default());
+/// Reads the top-level keys that are not resources.
+fn header(reader: &mut Reader, root: &Node) -> Resources {
+    let mut resources = Resources::default();
     for (key, node) in reader.table(Some(root), "the file") {
         if key != "$schema" && !TOP_LEVEL_KEYS.contains(&key.as_str()) {
             reader.report(
@@ -52,6 +60,12 @@ pub(super) fn resources(root: &Node) -> Result<Resources, Vec<Mistake>> {
             );
         }
     }
+    resources.name = reader.parsed(
+        root.member("name"),
+        |name| is_valid_name(name).then(|| name.to_owned()),
+        &format!("name {NAME_RULE}"),
+    );
+    reader.is_named = resources.name.is_some();
     resources.account = reader.parsed(
         root.member("account"),
         AccountId::parse,
@@ -67,6 +81,12 @@ pub(super) fn resources(root: &Node) -> Result<Resources, Vec<Mistake>> {
         .account
         .as_ref()
         .map(|account| Scope::new(account, &region));
+    resources
+}
+
+pub(super) fn resources(root: &Node) -> Result<Resources, Vec<Mistake>> {
+    let mut reader = Reader::default();
+    let mut resources = header(&mut reader, root);
     let queues = reader.table(root.member("queues"), "queues");
     reader.names.queues = queues.iter().map(|(name, _)| name.clone()).collect();
     for (name, node) in queues {
@@ -89,11 +109,17 @@ pub(super) fn resources(root: &Node) -> Result<Resources, Vec<Mistake>> {
             .insert(name.clone(), reader.topic(name, node));
     }
     for node in reader.list(root.member("mappings"), "mappings") {
-        let mapping = reader.settings(Kind::Mapping, "", node);
+        let mut mapping = reader.settings(Kind::Mapping, "", node);
+        // Lambda's own default would delete the messages that a function reports as failed.
+        if !mapping.has("report-batch-item-failures") {
+            mapping.set("report-batch-item-failures", true);
+            mapping.set_tag(ITEM_FAILURES_TAG, Some("optional".into()));
+        }
         reader.check_unique(Kind::Mapping, &mapping_name(&mapping), "", node);
         resources.mappings.push(mapping);
     }
-    resources.roles = reader.roles(root.member("roles"));
+    resources.users = reader.identities(Kind::User, root);
+    resources.roles = reader.identities(Kind::Role, root);
     reader.schedules(root, &mut resources);
     for (name, message) in rules::between_queues(&resources) {
         reader.report(
@@ -159,7 +185,8 @@ impl Reader {
         rule: &str,
     ) -> Option<T> {
         let value = node?.to_value();
-        let parsed = value.as_str().and_then(parse);
+        let digits = value.as_u64().map(|it| it.to_string());
+        let parsed = value.as_str().or(digits.as_deref()).and_then(parse);
         if parsed.is_none() {
             self.report(
                 node?,
@@ -194,34 +221,33 @@ impl Reader {
         topic
     }
 
-    fn roles(&mut self, table: Option<&Node>) -> BTreeMap<String, Settings> {
-        let mut roles = BTreeMap::new();
-        for (name, node) in self.table(table, "roles") {
+    fn identities(&mut self, kind: Kind, root: &Node) -> BTreeMap<String, Settings> {
+        let (mut identities, key) = (BTreeMap::new(), format!("{kind}s"));
+        for (name, node) in self.table(root.member(&key), &key) {
             let is_allowed = |it: char| it.is_ascii_alphanumeric() || "_+=,.@-".contains(it);
             if !(1..=64).contains(&name.len()) || !name.chars().all(is_allowed) {
                 let rule = "it must consist of 1 to 64 letters, digits and the characters _+=,.@-";
                 self.report(
                     node,
-                    format!("invalid role name `{}`: {rule}", excerpt(name)),
+                    format!("invalid {kind} name `{}`: {rule}", excerpt(name)),
                 );
             }
             // IAM ignores the case of a name.
-            self.check_unique(Kind::Role, &name.to_ascii_lowercase(), "", node);
-            roles.insert(name.clone(), self.settings(Kind::Role, name, node));
+            self.check_unique(kind, &name.to_ascii_lowercase(), "", node);
+            identities.insert(name.clone(), self.settings(kind, name, node));
         }
-        roles
+        identities
     }
 
     /// Reads the schedule groups and the schedules. The topics must have been read.
     fn schedules(&mut self, root: &Node, resources: &mut Resources) {
-        const RULE: &str = "must consist of 1 to 64 letters, digits and the characters -_.";
         self.names.topics = resources.topics.keys().cloned().collect();
         let groups = &mut resources.schedule_groups;
         for (name, node) in self.table(root.member("schedule-groups"), "schedule-groups") {
             if !is_valid_name(name) {
                 self.report(
                     node,
-                    format!("invalid group name `{}`: it {RULE}", excerpt(name)),
+                    format!("invalid group name `{}`: it {NAME_RULE}", excerpt(name)),
                 );
             }
             groups.insert(name.clone(), self.settings(Kind::ScheduleGroup, name, node));
@@ -229,7 +255,10 @@ impl Reader {
         for (key, node) in self.table(root.member("schedules"), "schedules") {
             let ((group, name), shown) = (split_name(key), excerpt(key));
             if !is_valid_name(name) {
-                self.report(node, format!("invalid schedule name `{shown}`: it {RULE}"));
+                self.report(
+                    node,
+                    format!("invalid schedule name `{shown}`: it {NAME_RULE}"),
+                );
             } else if group != DEFAULT_GROUP && !groups.contains_key(group) {
                 let hint = suggestion(group, groups.keys().map(String::as_str));
                 self.report(
@@ -277,6 +306,15 @@ impl Reader {
                 Err(problem) => self.report(member, format!("{subject}: {problem}")),
             }
         }
+        let tags = settings.get("tags").as_object().map_or(0, |it| it.len());
+        if self.is_named && tags + settings.controls().count() == TAGS_MAX {
+            self.report(
+                node,
+                format!(
+                    "{subject}: one of its {TAGS_MAX} tags must stay free for the name of the file"
+                ),
+            );
+        }
         if let Some(origin) = &self.origin {
             settings = origin.generalize(kind, &settings);
         }
@@ -315,6 +353,9 @@ impl Reader {
             None if key == "group" && kind == Kind::Schedule => Err(format!(
                 "unknown key `group`; the group is part of the name, as in [schedules.\"GROUP/{stem}\"]"
             )),
+            None if kind == Kind::User && ["key", "secret", "password"].iter().any(|it| key.contains(it)) => Err(
+                "a resources file holds no secrets; create an access key with `squorum user new-key`".to_owned(),
+            ),
             None if TOP_LEVEL_KEYS.contains(&key) && key != "queues" => Err(format!(
                 "`{key}` belongs at the top level; in TOML, put it before the first table"
             )),

@@ -31,7 +31,7 @@ pub(super) fn check(
         )],
         Kind::Subscription => subscription(name, settings),
         Kind::Mapping => mapping(settings),
-        Kind::Role => role(settings),
+        Kind::Role | Kind::User => identity(kind, settings),
         Kind::ScheduleGroup => Vec::new(),
         Kind::Schedule => schedule(settings),
     };
@@ -205,12 +205,12 @@ fn subscription(topic: &str, it: &Settings) -> Vec<Rule> {
     ]
 }
 
-fn role(it: &Settings) -> Vec<Rule> {
+fn identity(kind: Kind, it: &Settings) -> Vec<Rule> {
     const TRUST: &str = "assume-role-policy";
     let size = |key| with_examples(&it.get(key).to_string()).chars().count();
     vec![
         (
-            is_empty(it.get(TRUST)),
+            kind == Kind::Role && is_empty(it.get(TRUST)),
             TRUST,
             "assume-role-policy is required",
         ),
@@ -223,6 +223,11 @@ fn role(it: &Settings) -> Vec<Rule> {
             size("policy") > 10_240,
             "policy",
             "policy exceeds 10,240 characters",
+        ),
+        (
+            kind == Kind::User && size("policy") > 2_048,
+            "policy",
+            "the policy of a user exceeds 2,048 characters",
         ),
     ]
 }
@@ -304,7 +309,7 @@ pub(super) fn between_queues(resources: &Resources) -> Vec<(&str, String)> {
     broken
 }
 
-fn permits(dead_letter_queue: &Settings, source: &str) -> bool {
+pub(crate) fn permits(dead_letter_queue: &Settings, source: &str) -> bool {
     let mut sources = one_or_more(dead_letter_queue.get("redrive-source-queues"))
         .iter()
         .filter_map(Value::as_str);

@@ -48,15 +48,15 @@ fn yaml_is_named_as_the_cause() {
 #[test]
 fn a_value_is_never_converted_or_dropped_silently() {
     assert_mistake(
-        "[queues.a]\nmaximum-message-size = '2048'",
+        "[queues.a]\nmaximum-message-size = '2,048'",
         2,
-        "but is the string \"2048\"",
+        "but is the string \"2,048\"",
     );
     assert_mistake("[queues.a]\ndelay-seconds = 1.5", 2, "from 0 to 900");
     assert_mistake("[queues.a]\ndelay-seconds = '1h'", 2, "is 3600 seconds");
     assert_mistake("[queues.a]\ndelay-seconds = 5m", 2, "in quotes");
     assert_mistake("[queues.a]\ntags.version = 1.10", 2, "must be a string");
-    assert_mistake("[queues.a]\ntags.since = 2024-01-02", 2, "in quotes");
+    assert_mistake("[queues.a]\npaused = 2030-01-02", 2, "paused");
     assert_mistake("[queues.a]\n[queues.a]", 2, "duplicate key");
     assert_mistake(
         "{\"queues\": {\"a\": {},\n\"a\": {}}}",
@@ -201,4 +201,39 @@ fn an_invalid_or_misplaced_control_is_a_mistake() {
     assert_mistake(tag, 2, "did you mean `max-rate`?");
     let tags = String::from_iter((0..50).map(|it| format!("tags.t{it} = ''\n")));
     assert_mistake(&format!("[queues.a]\n{tags}paused = true"), 2, "50 tags");
+}
+
+#[test]
+fn ordinary_notations_give_the_same_settings() {
+    let read = |lines: &str| parse("file", format!("[queues.a]\n{lines}").as_bytes()).unwrap();
+    for number in (1..=900).step_by(29) {
+        for key in [
+            "delay-seconds",
+            "max-in-flight",
+            "dead-letter-queue = 'a'\nmax-receive-count",
+        ] {
+            for form in ["'N'", "N.0", "'N.0'", "' N '", "+N"] {
+                let written = form.replace('N', &number.to_string());
+                assert_eq!(
+                    read(&format!("{key} = {written}")),
+                    read(&format!("{key} = {number}"))
+                );
+            }
+        }
+    }
+    let schedule = "[schedules.s]\nqueue = 'a'\nexpression = 'rate(1 day)'\n";
+    for key in ["paused".to_owned(), format!("{schedule}end-date")] {
+        let expected = read(&format!("{key} = '2090-01-01T00:00:00Z'"));
+        for time in [
+            "'2090-01-01T01:00:00+0100'",
+            "'2090-01-01 01:00+01'",
+            "2090-01-01T01:00:00+01:00",
+        ] {
+            assert_eq!(read(&format!("{key} = {time}")), expected);
+        }
+    }
+    assert_eq!(
+        read(&format!("{schedule}enabled = 'False'")),
+        read(&format!("{schedule}enabled = false"))
+    );
 }

@@ -115,7 +115,7 @@ fn node(value: &Spanned<DeValue<'_>>, line: usize, lines: &Lines) -> Result<Node
                     .into(),
             )
         }
-        DeValue::Datetime(_) => return Err(mistake("a date or a time must be written in quotes")),
+        DeValue::Datetime(time) => Shape::Scalar(time.to_string().into()),
         DeValue::Array(elements) => {
             let elements = elements
                 .iter()

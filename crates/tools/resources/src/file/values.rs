@@ -11,6 +11,7 @@ use squorum_schedules::format_utc;
 use squorum_topics::{FilterPolicy, TopicArn};
 use squorum_types::controls::{Control, OFF, PREFIX};
 use squorum_types::duration::parse_seconds;
+use squorum_types::names::{PROCESSING_TIME_TAG, intended_tag};
 use squorum_types::{AccountId, QueueArn, Region, limits};
 
 use super::json;
@@ -33,7 +34,7 @@ pub(super) fn read(
     value: Value,
     names: &Names,
 ) -> Result<Value, String> {
-    let key = field.key;
+    let (key, number) = (field.key, whole_number(&value));
     let expected = |what: &str| Err(format!("{key} must be {what}, but is {}", describe(&value)));
     let within =
         |result: Result<Value, String>| result.map_err(|problem| format!("{key}: {problem}"));
@@ -41,10 +42,10 @@ pub(super) fn read(
         within(check_placeholders(&value.to_string()).map(|()| Value::Null))?;
     }
     match (&field.value, &value) {
-        (Type::Boolean, Value::Bool(_)) => Ok(value),
+        (Type::Boolean, _) if let Some(it) = boolean(&value) => Ok(it.into()),
         (Type::Boolean, _) => expected("true or false"),
-        (Type::Integer(range), _) if value.as_i64().is_some_and(|it| range.contains(&it)) => {
-            Ok(value)
+        (Type::Integer(range), _) if number.is_some_and(|it| range.contains(&it)) => {
+            Ok(number.into())
         }
         (Type::Integer(range), _) => expected(&format!(
             "a whole number from {} to {}",
@@ -95,6 +96,19 @@ pub(super) fn read(
     }
 }
 
+/// Reads a whole number, which may be in quotes or have a fraction of zero.
+pub fn whole_number(value: &Value) -> Option<i64> {
+    let quoted = || value.as_str()?.trim().parse().ok();
+    let number: f64 = value.as_f64().or_else(quoted)?;
+    (number.fract() == 0.0).then_some(number as i64)
+}
+
+/// Reads a Boolean, which may be in quotes.
+pub fn boolean(value: &Value) -> Option<bool> {
+    let quoted = || value.as_str()?.trim().to_lowercase().parse().ok();
+    value.as_bool().or_else(quoted)
+}
+
 fn choice(key: &str, value: &Value, choices: &[&str]) -> Result<Value, String> {
     let hint = match value.as_str() {
         Some(text) if choices.contains(&text) => return Ok(value.clone()),
@@ -131,7 +145,8 @@ fn time(value: &Value) -> Result<Value, &'static str> {
 fn control_value(control: Control, value: &Value) -> Result<Value, String> {
     let text = match value {
         Value::String(text) if text.is_empty() => OFF.to_owned(),
-        Value::String(text) => text.clone(),
+        _ if let Some(number) = whole_number(value) => number.to_string(),
+        Value::String(text) => parse_time(text).map_or_else(|| text.trim().to_owned(), format_utc),
         other => other.to_string(),
     };
     let parsed = control::parse(control, &text);
@@ -139,8 +154,8 @@ fn control_value(control: Control, value: &Value) -> Result<Value, String> {
 }
 
 fn seconds(key: &str, value: &Value, range: &RangeInclusive<i64>) -> Result<Value, String> {
-    let duration = || parse_seconds(value.as_str()?).ok().map(i64::from);
-    let seconds = value.as_i64().or_else(duration);
+    let duration = || parse_seconds(value.as_str()?.trim()).ok().map(i64::from);
+    let seconds = whole_number(value).or_else(duration);
     let (min, max, given) = (range.start(), range.end(), describe(value));
     match seconds {
         Some(seconds) if range.contains(&seconds) => Ok(seconds.into()),
@@ -252,23 +267,16 @@ fn check_document(owner: Kind, kind: Document, value: Value) -> Result<Value, St
     match (kind, owner) {
         _ if is_empty(&value) => {}
         (Document::AccessPolicy | Document::TrustPolicy, _) => {
-            let version = &value["Version"];
-            if !version.is_null() && version != "2012-10-17" && version != "2008-10-17" {
-                return Err(format!(
-                    "Version must be \"2012-10-17\" or \"2008-10-17\", but is {}",
-                    describe(version)
-                ));
-            }
             let text = with_examples(&text);
             let policy_kind = match (kind, owner) {
                 (Document::TrustPolicy, _) => PolicyKind::Trust,
-                (_, Kind::Role) => PolicyKind::Identity,
+                (_, Kind::Role | Kind::User) => PolicyKind::Identity,
                 _ => PolicyKind::Resource,
             };
-            Policy::parse(&text, policy_kind).map_err(|it| it.to_string())?;
+            Policy::check(&text, policy_kind)?;
             match owner {
                 Kind::Queue => documents::check_queue_policy(&text)?,
-                Kind::Role => {}
+                Kind::Role | Kind::User => {}
                 _ => documents::check_topic_policy(&text)?,
             }
         }
@@ -301,6 +309,16 @@ fn check_tags(owner: Kind, tags: &Map<String, Value>) -> Result<(), String> {
             suggestion(name, Control::ALL.map(Control::name))
         ));
     }
+    if let Some((key, intended)) = tags.keys().find_map(|key| Some((key, intended_tag(key)?))) {
+        let intended = match intended.strip_prefix(PREFIX) {
+            Some(control) => format!("the queue's key `{control}`, outside tags"),
+            None => format!("`{intended}`"),
+        };
+        return Err(format!(
+            "the tag `{}` would have no effect; did you mean {intended}?",
+            excerpt(key)
+        ));
+    }
     tags.iter().try_for_each(|(name, it)| check_tag(name, it))
 }
 
@@ -321,6 +339,8 @@ fn check_tag(name: &str, value: &Value) -> Result<(), String> {
         || text.chars().count() > 256
     {
         "must have a key of 1 to 128 characters and a value of at most 256"
+    } else if name == PROCESSING_TIME_TAG && text.trim().parse::<u64>().is_err() {
+        "must be a whole number of seconds"
     } else if is_reserved {
         "starts with the reserved prefix aws:"
     } else if let Some(other) = name.chars().chain(text.chars()).find(|it| !is_allowed(*it)) {

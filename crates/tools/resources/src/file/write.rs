@@ -17,6 +17,7 @@ pub fn to_json(resources: &Resources) -> String {
         ("queues", json!(resources.queues)),
         ("topics", topics.collect()),
         ("mappings", json!(resources.mappings)),
+        ("users", json!(resources.users)),
         ("roles", json!(resources.roles)),
         ("schedule-groups", json!(resources.schedule_groups)),
         ("schedules", json!(resources.schedules)),
@@ -64,6 +65,7 @@ pub fn to_toml(resources: &Resources) -> String {
             .map(|it| table("[[mappings]]", Kind::Mapping, it)),
     );
     for (kind, all) in [
+        (Kind::User, &resources.users),
         (Kind::Role, &resources.roles),
         (Kind::ScheduleGroup, &resources.schedule_groups),
         (Kind::Schedule, &resources.schedules),
@@ -80,16 +82,16 @@ pub fn to_toml(resources: &Resources) -> String {
 }
 
 fn header(resources: &Resources) -> impl Iterator<Item = (String, Value)> {
-    let account = resources
-        .account
-        .as_ref()
-        .map(|it| ("account".to_owned(), it.as_str().into()));
-    account.into_iter().chain(
-        resources
-            .region
-            .as_ref()
-            .map(|it| ("region".to_owned(), it.as_str().into())),
-    )
+    let members = [
+        ("name", resources.name.clone()),
+        (
+            "account",
+            resources.account.as_ref().map(ToString::to_string),
+        ),
+        ("region", resources.region.as_ref().map(ToString::to_string)),
+    ];
+    let members = members.into_iter();
+    members.filter_map(|(key, value)| Some((key.to_owned(), value?.into())))
 }
 
 /// The strings, numbers and lists of JSON are valid TOML. Documents stay JSON inside a literal string,

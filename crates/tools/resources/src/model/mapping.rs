@@ -40,9 +40,9 @@ pub(super) static FIELDS: &[Field] = &[
         "report-batch-item-failures",
         "FunctionResponseTypes",
         Type::Boolean,
-        "Whether the function reports which messages failed.",
+        "Whether the messages that the function lists in `batchItemFailures` are retried.",
     )
-    .or("false"),
+    .or("true"),
     field(
         "maximum-concurrency",
         "ScalingConfig.MaximumConcurrency",

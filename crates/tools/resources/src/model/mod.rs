@@ -1,4 +1,4 @@
-//! The definitions of queues, topics, subscriptions, event source mappings, schedules and roles.
+//! The definitions of queues, topics, subscriptions, event source mappings, schedules, users and roles.
 //!
 //! Each kind of resource has one table of [`Field`]s. Parsing, the JSON Schema, exporting and
 //! comparing all follow these tables, so a new attribute needs only a new row.
@@ -17,6 +17,7 @@ use std::fmt;
 use serde::Serialize;
 use serde_json::Value;
 use squorum_functions::mask_secrets;
+use squorum_types::names::RESOURCES_FILE_TAG as FILE_TAG;
 use squorum_types::{AccountId, Region};
 
 pub use self::field::{Document, Field, Type};
@@ -27,6 +28,8 @@ pub use self::field::{Document, Field, Type};
 /// for the account and region to which the definitions are applied.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Resources {
+    /// The name of the file, which the resources that it creates record.
+    pub name: Option<String>,
     /// The account in which a node creates the resources.
     pub account: Option<AccountId>,
     /// The region in which the resources are created, unless the user chooses another.
@@ -34,6 +37,7 @@ pub struct Resources {
     pub queues: BTreeMap<String, Settings>,
     pub topics: BTreeMap<String, Topic>,
     pub mappings: Vec<Settings>,
+    pub users: BTreeMap<String, Settings>,
     pub roles: BTreeMap<String, Settings>,
     pub schedule_groups: BTreeMap<String, Settings>,
     /// The recurring schedules, indexed by `GROUP/NAME`, or by `NAME` in the default group.
@@ -46,7 +50,7 @@ pub struct Topic {
     pub subscriptions: Vec<Settings>,
 }
 
-/// The settings of one resource, indexed by [`Field::key`]. A setting that is absent is not managed.
+/// The settings of one resource, indexed by [`Field::key`].
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Settings(BTreeMap<&'static str, Value>);
 
@@ -80,6 +84,32 @@ impl Settings {
             .filter_map(|field| Some((field, self.0.get(field.key)?)))
     }
 
+    /// Returns these settings, with those of `other` taking precedence.
+    pub(crate) fn with(&self, other: &Settings) -> Settings {
+        Settings(self.0.clone().into_iter().chain(other.0.clone()).collect())
+    }
+
+    /// Returns the name of the file that created the resource. It is among the `tags` even for the
+    /// kinds that have no such key in a file.
+    pub(crate) fn file(&self) -> Option<&str> {
+        self.get("tags")[FILE_TAG].as_str()
+    }
+
+    pub(crate) fn set_file(&mut self, name: Option<&str>) {
+        self.set_tag(FILE_TAG, name.map(Value::from));
+    }
+
+    /// Adds or drops one tag. A null value asks for the removal of a mapping's tag at the endpoint.
+    pub(crate) fn set_tag(&mut self, key: &str, value: Option<Value>) {
+        let tags = self.remove("tags").unwrap_or_default();
+        let mut tags = tags.as_object().cloned().unwrap_or_default();
+        tags.remove(key);
+        tags.extend(value.map(|value| (key.to_owned(), value)));
+        if !tags.is_empty() {
+            self.set("tags", tags);
+        }
+    }
+
     /// Returns the values of the delivery controls that are present.
     pub(crate) fn controls(&self) -> impl Iterator<Item = &Value> {
         let fields = self.fields(Kind::Queue);
@@ -96,6 +126,7 @@ pub enum Kind {
     Subscription,
     Mapping,
     Role,
+    User,
     ScheduleGroup,
     Schedule,
 }
@@ -108,6 +139,7 @@ impl Kind {
             Kind::Subscription => topic::SUBSCRIPTION_FIELDS,
             Kind::Mapping => mapping::FIELDS,
             Kind::Role => role::FIELDS,
+            Kind::User => role::USER_FIELDS,
             Kind::ScheduleGroup => schedule::GROUP_FIELDS,
             Kind::Schedule => schedule::FIELDS,
         }
@@ -126,12 +158,16 @@ impl fmt::Display for Kind {
             Kind::Subscription => "subscription",
             Kind::Mapping => "mapping",
             Kind::Role => "role",
+            Kind::User => "user",
             Kind::ScheduleGroup => "schedule-group",
             Kind::Schedule => "schedule",
         })
     }
 }
 
+/// The tag of a mapping whose function may also return something other than JSON. Its value is `optional`.
+pub(crate) const ITEM_FAILURES_TAG: &str = "squorum:item-failures";
+pub(crate) const RETENTION: &str = "message-retention-period";
 /// The keys of which a subscription has exactly one.
 pub(crate) const ENDPOINT_KEYS: [&str; 3] = ["queue", "url", "function"];
 

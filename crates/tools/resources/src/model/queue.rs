@@ -17,7 +17,7 @@ pub(super) static FIELDS: &[Field] = &[
         "message-retention-period",
         "MessageRetentionPeriod",
         Type::Seconds(limits::MESSAGE_RETENTION_SECONDS),
-        "Seconds after which a message expires.",
+        "Seconds after which a message expires. A new dead-letter queue defaults to 14 days.",
     )
     .or("345600"),
     field(

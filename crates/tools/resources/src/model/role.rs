@@ -1,6 +1,13 @@
-//! The settings of an IAM role.
+//! The settings of an IAM role and of an IAM user.
 
 use super::field::{Document, Field, Type, field};
+
+pub(super) static USER_FIELDS: &[Field] = &[field(
+    "policy",
+    "",
+    Type::Document(Document::AccessPolicy),
+    "Permissions of the user, stored as its inline policy `declared`.",
+)];
 
 pub(super) static FIELDS: &[Field] = &[
     field(
@@ -13,7 +20,7 @@ pub(super) static FIELDS: &[Field] = &[
         "policy",
         "",
         Type::Document(Document::AccessPolicy),
-        "Permissions of the role, stored as its inline policy `declared`. Other policies are kept.",
+        "Permissions of the role, stored as its inline policy `declared`.",
     ),
     field(
         "description",

@@ -1,9 +1,10 @@
 //! The settings of a recurring schedule and of a schedule group.
 
+use std::time::{SystemTime, UNIX_EPOCH};
+
 use squorum_client::reference::DEFAULT_SCHEDULE_ROLE;
 use squorum_schedules::{DEFAULT_GROUP, Timetable, TimetableError};
-use time::OffsetDateTime;
-use time::format_description::well_known::Rfc3339;
+use squorum_types::Timestamp;
 
 use super::Settings;
 use super::field::{Field, Type, field};
@@ -154,10 +155,20 @@ pub(crate) fn is_one_time(expression: &str) -> bool {
     expression.starts_with("at(")
 }
 
-/// Converts an RFC 3339 time to Unix milliseconds, discarding any fraction of a second.
+/// Converts a time with an offset to Unix milliseconds, discarding any fraction of a second.
 pub(crate) fn parse_time(text: &str) -> Option<u64> {
-    let time = OffsetDateTime::parse(text, &Rfc3339).ok()?;
-    u64::try_from(time.unix_timestamp() * 1_000).ok()
+    let time = text.trim().parse::<jiff::Timestamp>().ok()?;
+    u64::try_from(time.as_second() * 1_000).ok()
+}
+
+pub(crate) fn now() -> Timestamp {
+    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH);
+    Timestamp(since_epoch.unwrap_or_default().as_millis() as u64)
+}
+
+/// Returns `true` if a schedule has no runs left.
+pub(crate) fn has_ended(settings: &Settings) -> bool {
+    timetable(settings).is_ok_and(|it| it.first(now().0).is_none())
 }
 
 pub(crate) fn timetable(settings: &Settings) -> Result<Timetable, TimetableError> {

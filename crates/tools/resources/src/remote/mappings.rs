@@ -1,7 +1,7 @@
 //! The Lambda requests.
 
 use http::Method;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use squorum_client::aws::{CallError, Client};
 use squorum_client::transport::percent_encode;
 
@@ -105,15 +105,39 @@ pub(crate) async fn update(
         let output = client.lambda(Method::PUT, &path, &input).await;
         output.map_err(failed("UpdateEventSourceMapping", &existing.id))?;
     }
-    if keys.contains(&"tags") {
-        let (path, input) = (
-            format!("{TAGS}/{}", percent_encode(&existing.arn)),
-            json!({"Tags": settings.get("tags")}),
-        );
-        let output = client.lambda(Method::POST, &path, &input).await;
-        output.map_err(failed("TagResource", &mapping_name(settings)))?;
+    let tags = settings
+        .get("tags")
+        .as_object()
+        .filter(|_| keys.contains(&"tags"));
+    let (removed, tags): (Map<_, _>, Map<_, _>) = tags
+        .cloned()
+        .unwrap_or_default()
+        .into_iter()
+        .partition(|it| it.1.is_null());
+    let (path, name) = (
+        format!("{TAGS}/{}", percent_encode(&existing.arn)),
+        mapping_name(settings),
+    );
+    if !tags.is_empty() {
+        let output = client
+            .lambda(Method::POST, &path, &json!({"Tags": tags}))
+            .await;
+        output.map_err(failed("TagResource", &name))?;
+    }
+    for key in removed.keys() {
+        let path = format!("{path}?tagKeys={}", percent_encode(key));
+        let output = client.lambda(Method::DELETE, &path, &Value::Null).await;
+        output.map_err(failed("UntagResource", &name))?;
     }
     Ok(())
+}
+
+pub(crate) async fn delete(client: &Client, id: &str) -> Result<(), RequestFailed> {
+    let path = format!("{MAPPINGS}/{}", percent_encode(id));
+    let output = client.lambda(Method::DELETE, &path, &Value::Null).await;
+    output
+        .map(drop)
+        .map_err(failed("DeleteEventSourceMapping", id))
 }
 
 fn from_json(mapping: &Value) -> Existing {

@@ -1,10 +1,10 @@
 //! Reads and writes resources through the AWS APIs. All settings in this module hold real ARNs.
 
 mod attributes;
+pub(crate) mod identities;
 pub(crate) mod mappings;
 mod queue_tags;
 pub(crate) mod queues;
-pub(crate) mod roles;
 pub(crate) mod schedules;
 pub(crate) mod subscriptions;
 pub(crate) mod topics;

@@ -134,6 +134,11 @@ pub(crate) async fn update(
     Ok(())
 }
 
+pub(crate) async fn delete(client: &Client, name: &str, url: &str) -> Result<(), RequestFailed> {
+    let input = json!({"QueueUrl": url});
+    call(client, "DeleteQueue", name, input).await.map(drop)
+}
+
 fn url_in(output: &Value, action: &str) -> Result<String, RequestFailed> {
     let missing = || {
         failed(action, "")(CallError::InvalidResponse(
@@ -144,4 +149,19 @@ fn url_in(output: &Value, action: &str) -> Result<String, RequestFailed> {
         .as_str()
         .map(str::to_owned)
         .ok_or_else(missing)
+}
+
+/// Counts the messages of a queue, including those that are in flight or delayed.
+pub(crate) async fn messages(client: &Client, name: &str, url: &str) -> Result<u64, RequestFailed> {
+    let names = ["", "NotVisible", "Delayed"].map(|it| format!("ApproximateNumberOfMessages{it}"));
+    let input = json!({"QueueUrl": url, "AttributeNames": names});
+    let output = call(client, "GetQueueAttributes", name, input).await?;
+    let count = |name| {
+        attributes::text(&output["Attributes"][name])
+            .parse::<u64>()
+            .ok()
+    };
+    let missing = CallError::InvalidResponse("the number of messages is missing".to_owned());
+    let total: Option<u64> = names.iter().map(count).sum();
+    total.ok_or_else(|| failed("GetQueueAttributes", name)(missing))
 }

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use squorum_client::aws::{CallError, Client, client_token};
 use squorum_client::transport::percent_encode;
 use squorum_schedules::format_utc;
+use squorum_types::names::RESOURCES_FILE_TAG as FILE_TAG;
 
 use super::{Existing, RequestFailed, attributes, failed, read_all};
 use crate::model::schedule::{
@@ -92,13 +93,7 @@ pub(crate) async fn list_recurring(client: &Client) -> Result<Vec<Existing>, Req
 
 /// Reads a schedule. If a file cannot express its target, it has none of the [`TARGET_KEYS`].
 pub(crate) async fn read(client: &Client, name: &str) -> Result<Existing, RequestFailed> {
-    let (group, own_name) = split_name(name);
-    let path = format!(
-        "/schedules/{}?groupName={}",
-        percent_encode(own_name),
-        percent_encode(group)
-    );
-    let schedule = get(client, "GetSchedule", name, &path).await?;
+    let schedule = get(client, "GetSchedule", name, &path_of(name)).await?;
     Ok(Existing {
         id: name.to_owned(),
         arn: text(&schedule, "Arn").to_owned(),
@@ -117,6 +112,56 @@ pub(crate) async fn create(
         .map_err(failed("CreateSchedule", name))
 }
 
+/// Asks whether the endpoint would accept a schedule, and returns its error if it would not. The request
+/// updates a schedule that does not exist, so it has no effect.
+pub(crate) async fn check(client: &Client, name: &str, settings: &Settings) -> Option<String> {
+    let (group, name) = split_name(name);
+    let name = format!("{group}/{name:.39}-dry-run-{:016x}", rand::random::<u64>());
+    let (path, input) = request(client, &name, settings);
+    let error = client.scheduler(Method::PUT, &path, &input).await.err()?;
+    (error.has_code("ValidationException") || error.to_string().contains("iam:PassRole"))
+        .then(|| error.to_string())
+}
+
+/// Returns the names of up to `count` schedules in a group, or of a few more.
+pub(crate) async fn names_in(
+    client: &Client,
+    group: &str,
+    count: usize,
+) -> Result<Vec<String>, RequestFailed> {
+    let (mut pages, mut names) = (
+        Pages::new("ListSchedules", "/schedules", "Schedules"),
+        Vec::new(),
+    );
+    pages.filter = format!("&ScheduleGroup={group}");
+    while names.len() < count
+        && let Some(page) = pages.next(client).await?
+    {
+        names.extend(page.iter().map(|it| join_name(group, text(it, "Name"))));
+    }
+    Ok(names)
+}
+
+/// Deletes a schedule or a group.
+pub(crate) async fn delete(client: &Client, kind: Kind, name: &str) -> Result<(), RequestFailed> {
+    let (action, path) = match kind {
+        Kind::Schedule => ("DeleteSchedule", path_of(name) + "&"),
+        _ => ("DeleteScheduleGroup", format!("/schedule-groups/{name}?")),
+    };
+    let path = format!("{path}clientToken={}", client_token());
+    let output = client.scheduler(Method::DELETE, &path, &Value::Null).await;
+    output.map(drop).map_err(failed(action, name))
+}
+
+fn path_of(name: &str) -> String {
+    let (group, name) = split_name(name);
+    format!(
+        "/schedules/{}?groupName={}",
+        percent_encode(name),
+        percent_encode(group)
+    )
+}
+
 /// Changes a schedule. `UpdateSchedule` resets what it is not given, so the request repeats the
 /// existing settings that `desired` omits.
 pub(crate) async fn update(
@@ -124,21 +169,22 @@ pub(crate) async fn update(
     existing: &Existing,
     desired: &Settings,
 ) -> Result<(), RequestFailed> {
-    let mut settings = existing.settings.clone();
+    let (path, input) = request(client, &existing.id, &merged(&existing.settings, desired));
+    let output = client.scheduler(Method::PUT, &path, &input).await;
+    output
+        .map(drop)
+        .map_err(failed("UpdateSchedule", &existing.id))
+}
+
+pub(crate) fn merged(current: &Settings, desired: &Settings) -> Settings {
+    let mut settings = current.clone();
     for key in TARGET_KEYS {
         settings.remove(key);
     }
     if !desired.has("queue") {
         settings.remove("message-group-id");
     }
-    for (field, value) in desired.fields(Kind::Schedule) {
-        settings.set(field.key, value.clone());
-    }
-    let (path, input) = request(client, &existing.id, &settings);
-    let output = client.scheduler(Method::PUT, &path, &input).await;
-    output
-        .map(drop)
-        .map_err(failed("UpdateSchedule", &existing.id))
+    settings.with(desired)
 }
 
 fn from_json(schedule: &Value) -> Settings {
@@ -156,6 +202,16 @@ fn from_json(schedule: &Value) -> Settings {
             _ if is_empty(value) => {}
             _ => settings.set(field.key, value.clone()),
         }
+    }
+    let marked = text(schedule, "Description").strip_suffix(']');
+    if let Some((description, file)) =
+        marked.and_then(|it| it.rsplit_once(&format!("[{FILE_TAG}=")))
+    {
+        settings.set_file(Some(file));
+        settings.set(
+            "description",
+            description.strip_suffix(' ').unwrap_or(description),
+        );
     }
     match split(target) {
         Some([_, "sqs", ..]) => settings.set("queue", target),
@@ -202,6 +258,11 @@ fn request(client: &Client, name: &str, settings: &Settings) -> (String, Value) 
             field.attribute
         };
         *path.split('.').fold(&mut input, |it, name| &mut it[name]) = value;
+    }
+    // A schedule has no tags, so its description ends with the name of its file.
+    if let Some(file) = settings.file() {
+        input["Description"] =
+            format!("{} [{FILE_TAG}={file}]", settings.text("description")).into();
     }
     (format!("/schedules/{name}"), input)
 }
@@ -265,6 +326,7 @@ struct Pages {
     action: &'static str,
     path: &'static str,
     member: &'static str,
+    filter: String,
     /// The rest of the next request's query string, or `None` after the last page.
     query: Option<String>,
     count: usize,
@@ -276,6 +338,7 @@ impl Pages {
             action,
             path,
             member,
+            filter: String::new(),
             query: Some(String::new()),
             count: 0,
         }
@@ -289,7 +352,7 @@ impl Pages {
             client,
             self.action,
             "",
-            &format!("{}?MaxResults=100{query}", self.path),
+            &format!("{}?MaxResults=100{}{query}", self.path, self.filter),
         )
         .await?;
         let token = Some(text(&page, "NextToken")).filter(|it| !it.is_empty());

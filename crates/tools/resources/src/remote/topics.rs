@@ -13,7 +13,7 @@ const DATA_PROTECTION: &str = "data-protection-policy";
 
 /// An SNS request that is being built.
 #[derive(Clone)]
-pub(super) struct Query {
+pub(crate) struct Query {
     action: &'static str,
     resource: String,
     parameters: Vec<(String, String)>,
@@ -21,7 +21,7 @@ pub(super) struct Query {
 
 impl Query {
     /// Starts a request with the parameter that names its resource.
-    pub(super) fn new(action: &'static str, parameter: &str, resource: &str) -> Query {
+    pub(crate) fn new(action: &'static str, parameter: &str, resource: &str) -> Query {
         let parameters = vec![(parameter.to_owned(), resource.to_owned())];
         Query {
             action,
@@ -54,7 +54,7 @@ impl Query {
         self
     }
 
-    pub(super) async fn send(&self, client: &Client) -> Result<Element, RequestFailed> {
+    pub(crate) async fn send(&self, client: &Client) -> Result<Element, RequestFailed> {
         client
             .query(Service::Sns, self.action, &self.parameters)
             .await
