@@ -224,7 +224,9 @@ def test_the_variables_do_not_break_commands_without_authentication(pod, tmp_pat
     node = Node(tmp_path / "open")
     try:
         node.start()
-        done = run_as_user(tmp_path, "export", **pod | {"AWS_ENDPOINT_URL": node.endpoint})
+        admin = f"http://127.0.0.1:{node.admin_port}"
+        addresses = {"AWS_ENDPOINT_URL": node.endpoint, "SQUORUM_ADMIN": admin}
+        done = run_as_user(tmp_path, "export", **pod | addresses)
     finally:
         node.remove()
     assert done.returncode == 0, done.stderr

@@ -71,15 +71,15 @@ pub fn count(count: usize, noun: &str) -> String {
 }
 
 /// Writes text to standard output, which may be redirected to an existing file. The text is written
-/// in the same encoding as that file. `start` must hold the first few bytes of the file, which are
-/// used to detect the encoding.
+/// in the same encoding as that file. `start` must hold the file's byte order mark, if it has one.
 pub fn write_encoded(text: &str, start: &[u8]) -> io::Result<()> {
-    let mut output = io::stdout().lock();
-    output.write_all(&squorum_encryption::secret_file::encode_like(
-        start,
-        &printable::lines(text),
-    ))?;
-    output.flush()
+    let text = printable::lines(text);
+    let units = text.encode_utf16();
+    match start {
+        [0xff, 0xfe, ..] => write_unescaped(&Vec::from_iter(units.flat_map(u16::to_le_bytes))),
+        [0xfe, 0xff, ..] => write_unescaped(&Vec::from_iter(units.flat_map(u16::to_be_bytes))),
+        _ => write_unescaped(text.as_bytes()),
+    }
 }
 
 /// Writes text to standard output in UTF-8.

@@ -1,10 +1,8 @@
 //! Reads and writes files that are provided by the operator, such as keys, certificates,
 //! credentials and configuration.
 
-mod encoding;
 mod read;
 mod write;
 
-pub use self::encoding::encode_like;
 pub use self::read::{decode, read_bytes, read_text, read_to_string};
 pub use self::write::write;

@@ -7,8 +7,6 @@ use std::path::Path;
 
 use zeroize::Zeroizing;
 
-use super::encoding::Encoding;
-
 /// Maximum size of a file. This prevents us from reading forever from a file such as `/dev/zero`,
 /// while leaving plenty of space for a bundle of all public CAs.
 const FILE_BYTES_MAX: u64 = 2 << 20;
@@ -41,16 +39,13 @@ pub fn read_bytes(file: &File) -> io::Result<Zeroizing<Vec<u8>>> {
     Ok(bytes)
 }
 
-/// Decodes UTF-8 or UTF-16, removes byte order marks, and converts all line endings to `\n`.
+/// Decodes UTF-8, or UTF-16 with a byte order mark. Removes the marks, and converts all line endings
+/// to `\n`.
 ///
 /// Invalid sequences are replaced with U+FFFD, so that a comment in a legacy encoding does not
 /// cause an error. Callers must reject that character in the values that they use.
 pub fn decode(bytes: &[u8]) -> Zeroizing<String> {
-    let decoded = Zeroizing::new(match Encoding::detect(bytes) {
-        Encoding::Utf16Le => decode_utf16(bytes, u16::from_le_bytes),
-        Encoding::Utf16Be => decode_utf16(bytes, u16::from_be_bytes),
-        Encoding::Utf8 => String::from_utf8_lossy(bytes).into_owned(),
-    });
+    let decoded = Zeroizing::new(encoding_rs::UTF_8.decode(bytes).0.into_owned());
     let mut text = Zeroizing::new(String::with_capacity(decoded.len()));
     let content = decoded.trim_end_matches(['\0', END_OF_FILE_MARK]);
     if !content.contains('\r') && !content.contains(BYTE_ORDER_MARK) {
@@ -71,13 +66,6 @@ pub fn decode(bytes: &[u8]) -> Zeroizing<String> {
     text
 }
 
-fn decode_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> String {
-    let (pairs, _) = bytes.as_chunks();
-    char::decode_utf16(pairs.iter().copied().map(unit))
-        .map(|character| character.unwrap_or(char::REPLACEMENT_CHARACTER))
-        .collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -88,7 +76,7 @@ mod tests {
         for mark in ["", "\u{feff}"] {
             for ending in ["\n", "\r\n", "\r", "\r\r\n"] {
                 let saved = format!("{mark}{}", text.replace('\n', ending));
-                let units = || saved.encode_utf16();
+                let units = || "\u{feff}".encode_utf16().chain(saved.encode_utf16());
                 let little: Vec<u8> = units().flat_map(u16::to_le_bytes).collect();
                 let big: Vec<u8> = units().flat_map(u16::to_be_bytes).collect();
                 for bytes in [saved.as_bytes(), &little, &big] {
