@@ -79,7 +79,7 @@ def start_function(
     command = [
         *(arguments.squorum, "function", "run", "--queue", photos_url),
         *("--concurrency", str(PROCESSES), "--timeout", str(FUNCTION_TIMEOUT_SECONDS)),
-        *("--batch-size", "2", "--report-batch-item-failures"),
+        *("--batch-size", "2"),
         *(("--endpoint-url", arguments.nodes) if arguments.nodes else ()),
         *("--", sys.executable, "-m", "awslambdaric", "handler.handler"),
     ]

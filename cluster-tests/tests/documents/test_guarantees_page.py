@@ -11,7 +11,6 @@ UNCONFIRMED = {
     "squorum backup salvage",
     "squorum backup restore",
     "squorum message resend --delete",
-    "squorum function run --filter",
     "--accept-loss",
 }
 

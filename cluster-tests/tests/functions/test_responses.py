@@ -169,6 +169,12 @@ def test_partial_responses_that_cover_the_whole_batch(check):
     )
 
 
+def test_the_list_is_optional_for_a_mapping_with_the_tag_of_a_declared_one(check):
+    settings = {**PARTIAL_RESPONSES, "Tags": {"squorum:item-failures": "optional"}}
+    success = [Response(200, text) for text in ("not JSON", "null", '"ok"', '{"a": 1}')]
+    check("http", settings, success=success, error=[lambda records: failures(*records)])
+
+
 def test_a_partial_response_is_ignored_unless_the_mapping_asks_for_it(check, shared_nodes):
     check("http", success=[lambda records: failures(*records), Response(200, "not JSON")])
     warning = "ReportBatchItemFailures is not enabled"

@@ -45,12 +45,13 @@ def test_the_handler_receives_an_event_and_a_context(run, queue):
     assert base64.b64decode(binary["binaryValue"]) == b"\0\xff"
 
 
-def test_powertools_retries_only_the_failed_record(run, queue):
+@pytest.mark.parametrize("flags", [[], ["--report-batch-item-failures"]], ids=["default", "flag"])
+def test_powertools_retries_only_the_failed_record(run, queue, flags):
     source = queue(VisibilityTimeout=1)
     for body in ("first", "raise", "last"):
         source.send(body)
-    runner = run(source.arn, "--report-batch-item-failures", command=POWERTOOLS)
-    drain(runner, source, 4)
+    runner = run(source.arn, *flags, command=POWERTOOLS)
+    runner.wait_until(lambda: len(runner.records) >= 3 and source.counters() == EMPTY)
     assert sorted(runner.bodies) == ["first", "last", "raise", "raise"]
 
 
@@ -91,6 +92,33 @@ def test_an_empty_response_is_a_success(run, queue):
     runner = run(source, "--report-batch-item-failures", command=scripted("response"))
     runner.wait_until(lambda: len(runner.calls) > 1 or source.counters() == EMPTY)
     assert len(runner.calls) == 1
+
+
+@pytest.mark.parametrize(
+    ("response", "flags", "outcome"),
+    [
+        ("plain text", [], "INFO invocation succeeded"),
+        ("plain text", ["--report-batch-item-failures"], "WARN invocation failed"),
+        ('{"statusCode": 500}', [], "INFO invocation succeeded"),
+        ("{'batchItemFailures': [", [], "WARN invocation failed"),
+    ],
+)
+def test_a_result_without_a_valid_list(run, queue, response, flags, outcome):
+    source = queue(VisibilityTimeout=600)
+    source.send()
+    runner = run(source, *flags, command=scripted("response", response))
+    assert runner.wait_for_invocations(1)[0]["outcome"] == outcome
+    runner.process.terminate()
+    assert runner.exit_code() == 0
+    assert sum(source.counters()) == ("failed" in outcome)
+
+
+def test_the_handler_gets_the_endpoint_of_the_command(run, node, queue):
+    script = 'echo "at $AWS_ENDPOINT_URL_SQS $AWS_ENDPOINT_URL_SNS ($AWS_ENDPOINT_URL)"; sleep 60'
+    flags = ("--endpoint-url", node.endpoint)
+    runner = run(queue(), *flags, command=["sh", "-c", script], AWS_ENDPOINT_URL="")
+    runner.wait_until(lambda: "()" in runner.log)
+    assert f"at {node.endpoint} {node.endpoint} ()" in runner.log
 
 
 def start_backing_off(run, source, seconds: int, failures: list[str], group: bool = False):
@@ -181,14 +209,14 @@ def test_messages_are_received_only_for_a_waiting_process(run, queue):
     assert len({call["request_id"] for call in runner.calls}) == 8
 
 
-def test_a_window_fills_a_batch_and_a_filter_deletes_the_rest(run, queue):
+def test_a_window_fills_a_batch_and_a_filter_keeps_the_rest(run, queue):
     source = queue()
     for number in range(30):
         source.send(json.dumps({"keep": number >= 5}))
     flags = ("--batch-size", "25", "--batching-window", "60")
     runner = run(source, *flags, "--filter", '{"body":{"keep":[true]}}')
     # The queue does not guarantee order, so the full batch may leave filtered messages for later.
-    drain(runner, source, 25)
+    runner.wait_until(lambda: runner.calls and sum(source.counters()) == 5)
     assert (len(runner.calls), runner.bodies) == (1, ['{"keep": true}'] * 25)
 
 
@@ -197,8 +225,31 @@ def test_a_filter_compares_numbers_by_value(run, queue):
     for number in ("300.0", "301", "3e2"):
         source.send(f'{{"n":{number}}}')
     runner = run(source, "--filter", '{"body":{"n":[300]}}', command=scripted("response", "null"))
-    drain(runner, source, 0)
+    runner.wait_until(lambda: len(runner.records) >= 2 and source.counters() == (0, 1, 0))
     assert sorted(runner.bodies) == ['{"n":300.0}', '{"n":3e2}']
+
+
+def test_a_filter_causes_no_dead_letters_and_returns_the_rest_at_exit(run, queue):
+    policy = {"deadLetterTargetArn": queue().arn, "maxReceiveCount": 2}
+    source = queue(VisibilityTimeout=0, RedrivePolicy=json.dumps(policy))
+    source.send("other")
+    runner = run(source, "--filter", '{"body":["mine"]}')
+    runner.wait_until(lambda: "until the command exits" in runner.log or not sum(source.counters()))
+    source.send("mine")
+    runner.wait_for_invocations(1)
+    runner.process.terminate()
+    assert runner.exit_code() == 0
+    kept = source.receive_one()
+    assert (kept["Body"], kept["Attributes"]["ApproximateReceiveCount"]) == ("other", "2")
+
+
+def test_a_message_that_is_filtered_out_is_not_overtaken_in_its_group(run, fifo):
+    source = fifo()
+    for group, body in [("a", "mine 1"), ("a", "other"), ("a", "mine 2"), ("b", "mine 3")]:
+        source.send(body, group=group, id=body[-1])
+    runner = run(source, "--filter", '{"body":[{"prefix":"mine"}]}')
+    runner.wait_until(lambda: len(runner.records) >= 2 and sum(source.counters()) <= 2)
+    assert (sorted(runner.bodies), sum(source.counters())) == (["mine 1", "mine 3"], 2)
 
 
 def test_large_messages_are_split_into_several_events(run, fifo):
@@ -287,7 +338,7 @@ def test_a_deleted_queue_ends_the_command(run, queue):
         ("a", ["--filter", "{}"], "--filter must be a filter pattern"),
         ("missing", ["--filter", '{"$or":[{"body":["a"]},{"kind":["b"]}]}'], 'the key "kind"'),
         ("a", ["--filter", '{"body":[{"anything-but":{"prefix":""}}]}'], "excludes every string"),
-        ("a", ["--endpoint-url", "localhost"], "the endpoint `localhost` must be a URL"),
+        ("a", ["--endpoint-url", "localhost"], "must be a URL"),
         ("a", ["--function-name", "a b"], "must be 1 to 64 letters"),
     ],
 )

@@ -1,5 +1,6 @@
 """What `squorum function run` prints: the handler's output, and one line for each invocation."""
 
+import json
 import re
 
 from squorum_tests.programs.lambda_runtimes import invocations, python, scripted
@@ -56,6 +57,16 @@ def test_an_invalid_batch_response_is_reported_as_a_failure(run, queue):
     (line,) = runner.wait_for_invocations(1)
     assert line["outcome"] == FAILED
     assert "error=" in line["details"]
+
+
+def test_the_log_can_be_json(run, queue):
+    source = queue()
+    sent = source.send()
+    runner = run(source, "-o", "json", command=scripted("response"))
+    runner.wait_until(lambda: "invocation succeeded" in runner.log and runner.log.endswith("\n"))
+    *_, line = map(json.loads, runner.log.splitlines())
+    assert (line["level"], line["messages"]) == ("INFO", f"{sent['MessageId']} (receive 1)")
+    assert re.fullmatch(r"[\d-]{10}T[\d:.]+Z", line["time"])
 
 
 def test_a_line_lists_at_most_ten_messages(run, queue):

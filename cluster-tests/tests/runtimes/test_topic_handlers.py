@@ -116,18 +116,34 @@ def test_two_commands_filter_the_same_topic_independently(subscribe, topic):
         assert "WARN" not in runner.log
 
 
-def test_stopping_removes_the_queue_and_warns_about_its_notifications(subscribe, topic, sqs):
+def test_the_next_run_continues_with_the_unprocessed_notifications(subscribe, topic, sqs):
     runner = subscribe(topic.name)
     (name,) = queue_names(topic)
     assert name.startswith("squorum-run-")
-    temporary = Queue(sqs, sqs.get_queue_url(QueueName=name)["QueueUrl"])
-    assert temporary.attributes()["MessageRetentionPeriod"] == "3600"
     topic.publish("always raise")
     assert runner.wait_for_invocations(1)[0]["outcome"] == "WARN invocation failed"
     runner.process.terminate()
     assert runner.exit_code() == 0
-    assert re.search(r"WARN .*discard", runner.log)
-    assert (topic.subscriptions(), exists(sqs, name)) == ([], False)
+    assert re.search(rf"WARN kept .* kept=1 .*{name}", runner.log)
+    assert topic.subscriptions() == []
+    kept = Queue(sqs, sqs.get_queue_url(QueueName=name)["QueueUrl"])
+    assert kept.attributes()["MessageRetentionPeriod"] == "1209600"
+
+    subscribe(topic.name, "--function-name", "another")
+    assert name not in queue_names(topic)
+    assert "continuing with the notifications" in subscribe(topic.name).log
+    assert (name in queue_names(topic), sum(kept.counters())) == (True, 1)
+
+
+def test_copies_of_a_command_have_their_own_queues_and_remove_them(subscribe, topic, sqs):
+    runners = [subscribe(topic.name) for _ in range(2)]
+    names = queue_names(topic)
+    for runner in runners:
+        runner.process.terminate()
+        assert runner.exit_code() == 0
+    assert (topic.subscriptions(), [exists(sqs, it) for it in names]) == ([], [False, False])
+    # The names of the deleted queues are not available yet.
+    subscribe(topic.name)
 
 
 @pytest.mark.parametrize(
@@ -146,14 +162,16 @@ def test_the_command_exits_when_its_subscription_is_gone(subscribe, topic, sqs, 
     assert not exists(sqs, name)
 
 
-def test_the_next_run_removes_what_a_killed_run_left(subscribe, topic, sqs):
+def test_the_next_run_takes_over_what_a_killed_run_left(subscribe, topic):
     killed = subscribe(topic.name)
     (left,) = queue_names(topic)
     killed.process.kill()
     killed.exit_code()
+    topic.publish("meanwhile")
     runner = subscribe(topic.name)
-    runner.wait_until(lambda: left not in queue_names(topic) and not exists(sqs, left))
-    assert len(topic.subscriptions()) == 1
+    assert queue_names(topic) == [left]
+    runner.wait_for_invocations(1)
+    assert messages(runner) == ["meanwhile"]
 
 
 @pytest.mark.long("waits for three retries")

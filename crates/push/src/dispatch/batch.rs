@@ -179,8 +179,8 @@ impl<S: Source> Batch<S> {
         })
     }
 
-    /// Receives once, and deletes the messages that are not accepted. Returns the number of
-    /// messages that were received.
+    /// Receives once, and deletes or sets aside the messages that are not accepted. Returns the
+    /// number of messages that were received.
     async fn receive(
         &mut self,
         plan: &Plan,
@@ -203,7 +203,18 @@ impl<S: Source> Batch<S> {
         let mut delivery = self.source.receive(request).await?;
         let (messages, received_at) = (std::mem::take(&mut delivery.messages), Instant::now());
         let count = messages.len();
-        let (kept, rejected): (Vec<_>, Vec<_>) = messages.into_iter().partition(accepts);
+        let (mut kept, mut rejected) = (Vec::new(), Vec::<ReceivedMessage>::new());
+        for message in messages {
+            // A FIFO message must not overtake one of its group that stays in the queue.
+            let is_blocked = S::KEEPS_REJECTED
+                && message.sequence_number.is_some()
+                && rejected.iter().any(|it| it.group_id == message.group_id);
+            if !is_blocked && accepts(&message) {
+                kept.push(message);
+            } else {
+                rejected.push(message);
+            }
+        }
         let permit = budget.unconfirmed.try_acquire(budget.claimant, 1);
         let permit = permit.filter(|_| !kept.is_empty());
         let is_undoable = permit.is_some();
@@ -222,7 +233,11 @@ impl<S: Source> Batch<S> {
             is_undoable,
         }));
         self.recorder.count(|it| &it.filtered_out, rejected.len());
-        self.delete(&rejected).await;
+        if S::KEEPS_REJECTED && !rejected.is_empty() {
+            self.source.set_aside(rejected).await;
+        } else {
+            self.delete(&rejected).await;
+        }
         Ok(count)
     }
 

@@ -50,7 +50,8 @@ pub trait Consumer: Send + Sync + 'static {
     /// future must be safe to cancel.
     fn reserve(&self, is_first: bool) -> impl Future<Output = Self::Slot> + Send;
 
-    /// Returns `false` if the message should be deleted without being processed.
+    /// Returns `false` if the message should not be processed. It is then deleted, unless the
+    /// source [keeps it](Source::KEEPS_REJECTED).
     fn accepts(&self, _message: &ReceivedMessage) -> bool {
         true
     }

@@ -2,11 +2,15 @@ use std::time::Duration;
 
 use squorum_types::lease_handle;
 use squorum_types::service::{
-    ChangeVisibilityEntry, Delivery, MessageError, ReceiveRequest, ServiceError,
+    ChangeVisibilityEntry, Delivery, MessageError, ReceiveRequest, ReceivedMessage, ServiceError,
 };
 
 /// A queue from which a job receives. Each operation covers at most ten messages.
 pub trait Source: Send + Sync + 'static {
+    /// Whether the messages that the consumer does not accept are passed to
+    /// [`set_aside`](Source::set_aside) instead of being deleted.
+    const KEEPS_REJECTED: bool = false;
+
     /// Waits until the queue probably has messages. A source that cannot tell returns at once, and
     /// waits in [`receive`](Source::receive) instead. The future must be safe to cancel.
     fn ready(&self) -> impl Future<Output = ()> + Send;
@@ -34,6 +38,11 @@ pub trait Source: Send + Sync + 'static {
         };
         let results = self.change_visibility(vec![probe]);
         async { matches!(results.await.as_deref(), Ok([Ok(())])) }
+    }
+
+    /// Leaves received messages in the queue without processing them.
+    fn set_aside(&self, _messages: Vec<ReceivedMessage>) -> impl Future<Output = ()> + Send {
+        std::future::ready(())
     }
 
     fn delete(

@@ -1,4 +1,4 @@
-//! Reads the partial batch response of a function that has `ReportBatchItemFailures`.
+//! Reads the partial batch response of a function.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -7,6 +7,25 @@ use squorum_topics::json::{Document, Value};
 use thiserror::Error;
 
 const FAILURES: &str = "batchItemFailures";
+
+/// Determines which responses are read as partial batch responses. Any other response is a success.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reading {
+    Never,
+    /// Only those that mention `batchItemFailures`, so that a function may also return plain text.
+    IfMentioned,
+    /// All of them, as with Lambda's `ReportBatchItemFailures`.
+    Always,
+}
+
+impl Reading {
+    pub fn applies_to(self, response: &[u8]) -> bool {
+        match self {
+            Reading::IfMentioned => String::from_utf8_lossy(response).contains(FAILURES),
+            reading => reading == Reading::Always,
+        }
+    }
+}
 
 /// A mistake in the response, which fails the whole batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
@@ -87,6 +106,14 @@ mod tests {
                 "{response}"
             );
         }
+    }
+
+    #[test]
+    fn plain_text_is_read_only_if_it_mentions_the_list() {
+        assert!(Reading::Always.applies_to(b"OK"));
+        assert!(!Reading::IfMentioned.applies_to(b"OK \xff"));
+        assert!(Reading::IfMentioned.applies_to(b"{'batchItemFailures': ["));
+        assert!(!Reading::Never.applies_to(br#"{"batchItemFailures":[]}"#));
     }
 
     #[test]

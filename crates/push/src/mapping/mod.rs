@@ -17,6 +17,7 @@ use tokio::time::Instant;
 
 pub use self::event::unknown_filter_key;
 use self::event::{EventFormat, text_of};
+use self::item_failures::Reading;
 use crate::dispatch::{Concurrency, Feedback, Held, LEASE_MARGIN};
 use crate::{
     Batch, Budget, Consumer, Failure, Function, Invocation, Outcome, Plan, Recorder, Source, Turn,
@@ -41,7 +42,7 @@ pub struct MappingOptions {
     pub batch_size: usize,
     pub window: Duration,
     pub filter: EventFilter,
-    pub reports_item_failures: bool,
+    pub item_failures: Reading,
     pub concurrency_max: u32,
     pub function_timeout: Duration,
     /// Whether to send each message in a request of its own, as `sqsd` does, instead of in an event.
@@ -77,7 +78,7 @@ impl<F: Function> MappingConsumer<F> {
     ) -> Self {
         if options.is_sqsd {
             (options.batch_size, options.window) = (1, Duration::ZERO);
-            options.reports_item_failures = false;
+            options.item_failures = Reading::Never;
         }
         if options.filter.has_total_exclusion() {
             recorder.warn_of_mistake(IGNORED_EXCLUSION);
@@ -126,7 +127,7 @@ impl<F: Function> MappingConsumer<F> {
                 turn.report(Feedback::Unavailable { retry_after });
                 return None;
             }
-            Outcome::Returned(response) if self.options.reports_item_failures => {
+            Outcome::Returned(response) if self.options.item_failures.applies_to(&response) => {
                 let ids = waiting[..count].iter().map(|it| it.message.id);
                 item_failures::read(&response, ids).map_err(|error| error.to_string().into())
             }
@@ -140,7 +141,7 @@ impl<F: Function> MappingConsumer<F> {
         };
         let (result, feedback) = match &has_failed {
             Ok(_) => (CallResult::Success, Feedback::Success),
-            Err(Failure { reason, .. }) if self.options.reports_item_failures => {
+            Err(Failure { reason, .. }) if self.options.item_failures == Reading::Always => {
                 (CallResult::Error(reason), Feedback::Neutral)
             }
             Err(Failure { reason, .. }) => (CallResult::Error(reason), Feedback::Error),

@@ -152,7 +152,7 @@ async fn run_on(
         batch_size: if window > 0 { 10_000 } else { 10 },
         window: Duration::from_secs(window),
         filter: EventFilter::default(),
-        reports_item_failures: false,
+        item_failures: item_failures::Reading::Never,
         concurrency_max: 1,
         function_timeout: Duration::from_secs(10),
         is_sqsd: false,

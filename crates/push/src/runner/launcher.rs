@@ -24,11 +24,16 @@ use super::source::LocalSource;
 use crate::client::{HttpClient, Resolver};
 use crate::dispatch::{FlowControl, resume};
 use crate::function::RemoteFunction;
+use crate::item_failures::Reading;
 use crate::schedule::{self, GroupJob};
 use crate::subscription::{CONCURRENCY_MAX, Endpoint, HttpDelivery, SubscriptionConsumer};
 use crate::{
     Budget, DeadLetterPolicy, MappingConsumer, MappingOptions, Recorder, unknown_filter_key,
 };
+
+/// With the value `optional`, this tag lets the function return text that is not JSON. `squorum apply`
+/// sets it if the file does not ask for Lambda's behavior.
+const ITEM_FAILURES_TAG: &str = "squorum:item-failures";
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -262,7 +267,11 @@ fn mapping_options(
         batch_size: mapping.batch_size as usize,
         window: seconds(mapping.window_seconds),
         filter: EventFilter::parse(&mapping.filter_patterns).map_err(|_| IdleReason::Invalid)?,
-        reports_item_failures: mapping.reports_item_failures,
+        item_failures: match mapping.tags.get(ITEM_FAILURES_TAG).map(String::as_str) {
+            _ if !mapping.reports_item_failures => Reading::Never,
+            Some("optional") => Reading::IfMentioned,
+            _ => Reading::Always,
+        },
         concurrency_max: match mapping.concurrency_max {
             0 => settings.concurrency,
             limit => limit.min(settings.concurrency),

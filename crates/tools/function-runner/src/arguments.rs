@@ -4,11 +4,11 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, value_parser};
-use squorum_client::Address;
-use squorum_client::credentials::{ca_bundle, configured_endpoint, endpoint_address};
+use squorum_client::connection::ConnectionArguments;
+use squorum_client::output::OutputArguments;
 use squorum_client::reference::{Kind, Reference};
-use squorum_client::transport::{CONNECTION_HEADING, DEFAULT_ENDPOINT};
 use squorum_functions::{EventFilter, FunctionArn};
+use squorum_push::item_failures::Reading;
 use squorum_types::duration::seconds_within;
 use squorum_types::limits::BATCH_ENTRIES_MAX;
 
@@ -50,7 +50,7 @@ pub struct Arguments {
     #[arg(long, value_name = "SECONDS", default_value_t = 0, value_parser = seconds_within(0, 300))]
     pub(crate) batching_window: u32,
 
-    /// Lambda filter pattern. Can be repeated. Messages that match no pattern are deleted
+    /// Lambda filter pattern. Can be repeated. Messages that match no pattern stay in the queue
     #[arg(long, value_name = "JSON")]
     filter: Vec<String>,
 
@@ -62,23 +62,20 @@ pub struct Arguments {
     #[arg(long, value_name = "SCOPE", requires = "filter_policy", value_parser = ["MessageAttributes", "MessageBody"])]
     pub(crate) filter_policy_scope: Option<String>,
 
-    /// Retry only the messages that the handler lists in batchItemFailures
+    /// Fail the batch if the result is not JSON, as Lambda's ReportBatchItemFailures does. The
+    /// messages that a handler lists in batchItemFailures are retried with or without this flag
     #[arg(long)]
-    pub(crate) report_batch_item_failures: bool,
+    report_batch_item_failures: bool,
 
     /// Function name that the handler sees [default: the name of the queue or topic]
     #[arg(long, value_name = "NAME", value_parser = function_name)]
     pub(crate) function_name: Option<String>,
 
-    /// SQS ports of the nodes, in order of preference [default: AWS_ENDPOINT_URL_SQS,
-    /// AWS_ENDPOINT_URL, the profile's endpoint_url, or http://localhost:9324]
-    #[arg(long, value_name = "URL,...", help_heading = CONNECTION_HEADING)]
-    endpoint_url: Vec<String>,
+    #[command(flatten)]
+    pub(crate) format: OutputArguments,
 
-    /// PEM file of the CA that signed the node's certificate [default: AWS_CA_BUNDLE, the profile's
-    /// ca_bundle, or the system's CAs]
-    #[arg(long, env = "SQUORUM_CA", value_name = "FILE", help_heading = CONNECTION_HEADING)]
-    ca: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) connection: ConnectionArguments,
 
     /// Command that starts the Lambda runtime, such as `python -m awslambdaric app.handler`
     #[arg(last = true, required = true, value_name = "COMMAND")]
@@ -112,8 +109,8 @@ impl Arguments {
         } else {
             match EventFilter::parse(&self.filter) {
                 Ok(filter) if filter.has_total_exclusion() => {
-                    "--filter has an anything-but rule that excludes every string, so every \
-                     message would be deleted"
+                    "--filter has an anything-but rule that excludes every string, so no \
+                     message would match"
                 }
                 Ok(filter) => return Ok(filter),
                 Err(_) => {
@@ -124,25 +121,12 @@ impl Arguments {
         Err(Error::Usage(problem.to_owned()))
     }
 
-    /// Returns at least one endpoint.
-    pub(crate) fn endpoints(&self) -> Result<Vec<Address>, Error> {
-        let list = Some(self.endpoint_url.join(","))
-            .filter(|list| !list.is_empty())
-            .or_else(|| configured_endpoint("AWS_ENDPOINT_URL_SQS"));
-        let parse = |url: &str| {
-            let problem =
-                || format!("the endpoint `{url}` must be a URL such as {DEFAULT_ENDPOINT}");
-            endpoint_address(url.trim()).ok_or_else(|| Error::Usage(problem()))
-        };
-        list.as_deref()
-            .unwrap_or(DEFAULT_ENDPOINT)
-            .split(',')
-            .map(parse)
-            .collect()
-    }
-
-    pub(crate) fn ca_file(&self) -> Option<PathBuf> {
-        self.ca.clone().or_else(ca_bundle)
+    pub(crate) fn item_failures(&self) -> Reading {
+        if self.report_batch_item_failures {
+            Reading::Always
+        } else {
+            Reading::IfMentioned
+        }
     }
 }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use serde::Deserialize;
+use squorum_push::item_failures::Reading;
 use squorum_push::{Failure, Function, Invocation, Outcome, item_failures};
 use tokio::time::sleep;
 
@@ -31,7 +32,7 @@ pub(crate) struct Handler {
     pub(crate) lease: Duration,
     /// The subscription whose notifications the queue holds, if the source is a topic.
     pub(crate) subscription_arn: Option<String>,
-    reports_item_failures: bool,
+    item_failures: Reading,
     is_debugged: bool,
 }
 
@@ -71,7 +72,7 @@ impl Handler {
             watcher: watcher.map(Arc::new),
             lease: Duration::from_secs(arguments.timeout.into()),
             subscription_arn,
-            reports_item_failures: arguments.report_batch_item_failures,
+            item_failures: arguments.item_failures(),
         }
     }
 
@@ -97,7 +98,7 @@ impl Handler {
     fn log(&self, records: &[Record], finished: &Finished) {
         let ids = records.iter().map(|it| &it.message_id);
         let has_failed = match &finished.outcome {
-            Outcome::Returned(response) if self.reports_item_failures => {
+            Outcome::Returned(response) if self.item_failures.applies_to(response) => {
                 item_failures::read(response, ids).map_err(|error| error.to_string())
             }
             Outcome::Returned(_) => Ok(Vec::new()),

@@ -7,6 +7,7 @@
 //! | `sqs` | Receives and deletes messages with signed SQS calls to any node |
 //! | `topic` | Subscribes a temporary queue to a topic |
 //! | `handler` | Makes one invocation, and logs its result |
+//! | `json_log` | Formats the log for `-o json` |
 //! | `runtime` | Supervises the runtime processes and serves Lambda's Runtime API to them |
 //! | `watcher` | Detects changes to the handler's source |
 //!
@@ -15,6 +16,7 @@
 
 mod arguments;
 mod handler;
+mod json_log;
 mod runtime;
 mod sqs;
 mod topic;
@@ -29,8 +31,8 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use futures::FutureExt;
 use squorum_client::aws::{CallError, Client};
-use squorum_client::output::complain;
-use squorum_client::{block_on, credentials};
+use squorum_client::output::{Output, report_error};
+use squorum_client::{RequestError, block_on, credentials};
 use squorum_functions::{EventFilter, JobActivity};
 use squorum_push::{Budget, MappingConsumer, MappingOptions, Recorder, dispatch};
 use squorum_types::{Region, Timestamp, printable};
@@ -57,6 +59,8 @@ enum Error {
     Usage(String),
     #[error(transparent)]
     Client(#[from] CallError),
+    #[error(transparent)]
+    Connection(#[from] RequestError),
     #[error("the queue {0} does not exist in the region {1}")]
     NoSuchQueue(String, Region),
     #[error("cannot open the queue {0}: {1}")]
@@ -80,17 +84,20 @@ enum Error {
 /// Runs the function until the process is asked to stop, and returns the exit code.
 pub fn run(arguments: &Arguments) -> ExitCode {
     let filter = squorum_aws_client::variable("SQUORUM_LOG");
-    tracing_subscriber::fmt()
+    let log = tracing_subscriber::fmt()
         .with_env_filter(EnvFilter::new(filter.as_deref().unwrap_or(DEFAULT_LOG)))
         .with_writer(io::stderr)
         .log_internal_errors(false)
         .with_ansi(false)
-        .with_target(false)
-        .init();
+        .with_target(false);
+    match arguments.format.output {
+        Output::Text => log.init(),
+        Output::Json => log.event_format(json_log::JsonLog).init(),
+    }
     match run_to_completion(arguments) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            complain(format!("squorum: {}", printable::line(&error.to_string())));
+            report_error(printable::line(&error.to_string()));
             ExitCode::FAILURE
         }
     }
@@ -101,8 +108,9 @@ fn run_to_completion(arguments: &Arguments) -> Result<(), Error> {
     let watcher = Watcher::new(&arguments.watch)?;
     let region = arguments.source().region.clone();
     let region = region.unwrap_or_else(credentials::region);
-    let endpoints = arguments.endpoints()?;
-    let client = Client::with_failover(endpoints.clone(), arguments.ca_file(), region)?;
+    let endpoints = arguments.connection.endpoints()?;
+    arguments.connection.check_reference(arguments.source())?;
+    let client = Client::with_failover(endpoints.clone(), arguments.connection.ca_file(), region)?;
     block_on(Box::pin(async {
         let mut signals = Signals::new()?;
         let mut subscription = arguments.topic.as_ref().map(|_| Subscription::new(&client));
@@ -120,7 +128,7 @@ fn run_to_completion(arguments: &Arguments) -> Result<(), Error> {
         let result = match queue {
             Ok(Some(queue)) => {
                 let arn = subscription.as_ref().and_then(|it| it.arn.clone());
-                let program = Arc::new(Program::new(arguments, &queue.arn));
+                let program = Arc::new(Program::new(arguments, &queue.arn, &endpoints[0]));
                 let handler = Handler::new(arguments, Arc::new(queue), arn, watcher);
                 Box::pin(serve(
                     arguments,
@@ -158,7 +166,7 @@ fn mapping_options(
             .map_or(arguments.batch_size.into(), |_| 1),
         window: Duration::from_secs(arguments.batching_window.into()),
         filter,
-        reports_item_failures: arguments.report_batch_item_failures,
+        item_failures: arguments.item_failures(),
         concurrency_max: arguments.concurrency,
         function_timeout: handler.lease,
         is_sqsd: false,
@@ -210,14 +218,16 @@ async fn serve(
     let recorder = Recorder::new(function.clone(), JobActivity::default(), now);
     let recorder = recorder.without_logging_calls();
     let consumer = MappingConsumer::new(handler, options, Budget::default(), recorder);
-    let (source, releases) = QueueSource::new(queue, fatal);
+    let (source, releases) = QueueSource::new(Arc::clone(&queue), fatal);
     let dispatched = dispatch(source, consumer, stop_receiving.subscribe());
     let mut work = pin!(futures::future::join(dispatched, releases));
+    let mut holding = Box::pin(queue.hold_unmatched());
 
     let mut result = Ok(());
     loop {
         tokio::select! {
             _ = &mut work => break,
+            never = &mut holding => match never {},
             Some(error) = fatal_errors.recv(), if result.is_ok() => {
                 result = Err(error);
                 stop_receiving.send_replace(true);
@@ -234,6 +244,8 @@ async fn serve(
     }
     stop_processes.send_replace(true);
     supervisors.join_all().await;
+    drop(holding);
+    queue.return_unmatched().await;
     result.map_err(|error| match error {
         Error::NoSuchQueue(..) if arguments.topic.is_some() => unsubscribed(),
         error => error,

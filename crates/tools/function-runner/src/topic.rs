@@ -1,16 +1,18 @@
 //! Subscribes a temporary queue to a topic, and converts its messages to Lambda's SNS event.
 //!
-//! The queue is named `squorum-run-MACHINE-PROCESS-RANDOM`. A later run on the same machine can
-//! therefore tell that its owner was killed, and remove it.
+//! The queue is named `squorum-run-OWNER-RANDOM`, and is kept at exit if it holds notifications. A
+//! later run of the same command has the same `OWNER`, so it finds the queue and continues with it.
 
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::io::{self, ErrorKind};
+use std::os::linux::net::SocketAddrExt;
+use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::time::Duration;
 
 use bytes::Bytes;
-use rustix::io::Errno;
-use rustix::process::{Pid, test_kill_process};
 use serde_json::{Map, Value, json};
-use squorum_client::aws::{CallError, Client, Element, Service};
+use sha2::{Digest, Sha256};
+use squorum_client::aws::{CallError, Client, Service};
+use squorum_client::dead_letters::RETENTION_SECONDS;
 use squorum_client::reference::Reference;
 use squorum_types::QueueArn;
 
@@ -19,17 +21,18 @@ use crate::{Arguments, Error};
 
 /// Time after which a failed notification is delivered again.
 const RETRY_SECONDS: u32 = 10;
-/// Limits what the queue of a killed command can collect.
-const RETENTION_SECONDS: u32 = 3_600;
 const REMOVAL_RETRY_FOR: Duration = Duration::from_secs(5);
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
-const PAGES_MAX: usize = 100;
+/// Maximum number of copies of one command on a machine.
+const COPIES_MAX: u32 = 1_000;
 
 /// A temporary queue and its subscription, as far as they have been created.
 pub(crate) struct Subscription {
     client: Client,
     queue_url: Option<Value>,
     pub(crate) arn: Option<String>,
+    /// Keeps other processes from using the queue.
+    lock: Option<UnixDatagram>,
 }
 
 impl Subscription {
@@ -38,44 +41,36 @@ impl Subscription {
             client: client.retrying_for(STARTUP_TIMEOUT),
             queue_url: None,
             arn: None,
+            lock: None,
         }
     }
 
-    /// Subscribes a new queue to the topic, and returns the queue.
+    /// Subscribes the queue of an earlier run or a new one to the topic, and returns the queue.
     pub(crate) async fn create(&mut self, arguments: &Arguments) -> Result<Reference, Error> {
         let topic = &arguments.source().name;
-        let queue =
-            self.subscribe(arguments)
-                .await
-                .map_err(|error| match error.has_code("NotFound") {
-                    true => Error::NoSuchTopic(topic.clone(), self.client.region().clone()),
-                    false => Error::Subscribe(topic.clone(), error),
-                })?;
-        if let Err(error) = remove_abandoned(&self.client).await {
-            tracing::warn!(%error, "could not remove the temporary queues of killed commands");
-        }
+        let (prefix, lock) = lock_prefix(arguments)?;
+        self.lock = Some(lock);
+        let queue = self.subscribe(arguments, &prefix).await.map_err(|error| {
+            match error.has_code("NotFound") {
+                true => Error::NoSuchTopic(topic.clone(), self.client.region().clone()),
+                false => Error::Subscribe(topic.clone(), error),
+            }
+        })?;
         Ok(Reference {
             account: Some(queue.account),
             region: Some(queue.region),
             name: queue.name.to_string(),
+            origin: None,
         })
     }
 
-    async fn subscribe(&mut self, arguments: &Arguments) -> Result<QueueArn, CallError> {
+    async fn subscribe(
+        &mut self,
+        arguments: &Arguments,
+        prefix: &str,
+    ) -> Result<QueueArn, CallError> {
         let (client, topic) = (&self.client, arguments.source());
-        let name = format!(
-            "{}{}-{:08x}",
-            prefix(),
-            std::process::id(),
-            rand::random::<u32>()
-        );
-        let attributes = json!({
-            "VisibilityTimeout": RETRY_SECONDS.to_string(),
-            "MessageRetentionPeriod": RETENTION_SECONDS.to_string(),
-        });
-        let input = json!({"QueueName": name, "Attributes": attributes});
-        let created: Value = client.sqs("CreateQueue", &input).await?;
-        let url = &*self.queue_url.insert(created["QueueUrl"].clone());
+        let url = &*self.queue_url.insert(find_or_create(client, prefix).await?);
         let arn = attributes_of(client, url).await?["QueueArn"].take();
         let queue = arn.as_str().and_then(QueueArn::parse);
         let queue =
@@ -125,7 +120,7 @@ impl Subscription {
         Ok(queue)
     }
 
-    /// Removes whatever has been created.
+    /// Removes whatever has been created, except for a queue that holds notifications.
     pub(crate) async fn remove(self) {
         let (client, Some(url)) = (self.client.retrying_for(REMOVAL_RETRY_FOR), self.queue_url)
         else {
@@ -152,16 +147,56 @@ pub(crate) async fn until_deleted(client: Client, arn: String) {
     }
 }
 
-/// Returns the start of the names of the queues whose process IDs are meaningful here.
-fn prefix() -> String {
-    let mut machine = DefaultHasher::new();
-    for file in ["/etc/machine-id", "/proc/sys/kernel/hostname"] {
-        std::fs::read(file).ok().hash(&mut machine);
+/// Returns the start of the queue's name, and a lock on it that ends with the process.
+///
+/// Another handler must not consume the notifications that this one has left, so the name depends on
+/// everything that identifies the handler. Copies of a command that run together get different names.
+fn lock_prefix(arguments: &Arguments) -> io::Result<(String, UnixDatagram)> {
+    let machine = ["/etc/machine-id", "/proc/sys/kernel/hostname"].map(|it| std::fs::read(it).ok());
+    let command = || format!("{:?}", (std::env::current_dir().ok(), &arguments.command));
+    let handler = arguments.function_name.clone().unwrap_or_else(command);
+    let topic = (
+        &arguments.source().name,
+        arguments.source().account.as_ref().map(ToString::to_string),
+    );
+    let filter = (&arguments.filter_policy, &arguments.filter_policy_scope);
+    for copy in 0..COPIES_MAX {
+        let digest = Sha256::digest(json!([machine, handler, topic, filter, copy]).to_string());
+        let owner = String::from_iter(digest[..8].iter().map(|byte| format!("{byte:02x}")));
+        let prefix = format!("squorum-run-{owner}-");
+        match UnixDatagram::bind_addr(&SocketAddr::from_abstract_name(&prefix)?) {
+            Err(error) if error.kind() == ErrorKind::AddrInUse => {}
+            lock => return Ok((prefix, lock?)),
+        }
     }
-    std::fs::read_link("/proc/self/ns/pid")
-        .ok()
-        .hash(&mut machine);
-    format!("squorum-run-{:016x}-", machine.finish())
+    Err(io::Error::other(
+        "too many copies of this command are running",
+    ))
+}
+
+/// Returns the URL of the queue. Its name ends randomly, because the name of a deleted queue cannot
+/// be used again for a minute.
+async fn find_or_create(client: &Client, prefix: &str) -> Result<Value, CallError> {
+    let input = json!({"QueueNamePrefix": prefix});
+    let listed = match client.sqs("ListQueues", &input).await {
+        Err(error) if error.is_denied() => Value::Null,
+        listed => listed?,
+    };
+    if let Some(url) = listed["QueueUrls"][0].as_str() {
+        tracing::info!(
+            queue = url,
+            "continuing with the notifications of an earlier run"
+        );
+        return Ok(url.into());
+    }
+    let attributes = json!({
+        "VisibilityTimeout": RETRY_SECONDS.to_string(),
+        "MessageRetentionPeriod": RETENTION_SECONDS.to_string(),
+    });
+    let name = format!("{prefix}{:08x}", rand::random::<u32>());
+    let input = json!({"QueueName": name, "Attributes": attributes});
+    let created: Value = client.sqs("CreateQueue", &input).await?;
+    Ok(created["QueueUrl"].clone())
 }
 
 async fn attributes_of(client: &Client, url: &Value) -> Result<Value, CallError> {
@@ -189,60 +224,18 @@ async fn remove(client: &Client, url: &Value, subscriptions: &[String]) -> Resul
         "ApproximateNumberOfMessagesNotVisible",
     ];
     let count = |name: &&str| attributes[name].as_str()?.parse::<u64>().ok();
-    let discarded: u64 = counts.iter().filter_map(count).sum();
-    client
-        .sqs::<Value>("DeleteQueue", &json!({"QueueUrl": url}))
-        .await?;
-    if discarded > 0 {
-        tracing::warn!(
-            discarded,
-            "discarded the notifications that had not been processed"
-        );
+    let kept: Option<u64> = counts.iter().map(count).sum();
+    if kept == Some(0) {
+        let input = json!({"QueueUrl": url});
+        return client.sqs::<Value>("DeleteQueue", &input).await.map(drop);
     }
+    tracing::warn!(
+        kept,
+        queue = url.as_str(),
+        "kept the unprocessed notifications for up to 14 days; to continue with them, run the same \
+         command again with the permission sqs:ListQueues"
+    );
     Ok(())
-}
-
-/// Removes the queues of the commands on this machine that have been killed.
-async fn remove_abandoned(client: &Client) -> Result<(), CallError> {
-    let prefix = prefix();
-    let listed: Value = match client
-        .sqs("ListQueues", &json!({"QueueNamePrefix": prefix}))
-        .await
-    {
-        Err(error) if error.is_denied() => return Ok(()),
-        listed => listed?,
-    };
-    for url in listed["QueueUrls"].as_array().into_iter().flatten() {
-        let name = url
-            .as_str()
-            .and_then(|url| url.rsplit('/').next())
-            .unwrap_or_default();
-        let owner = name
-            .strip_prefix(&prefix)
-            .and_then(|rest| rest.split('-').next());
-        let owner = owner.and_then(|id| Pid::from_raw(id.parse().ok()?));
-        if owner.is_some_and(|id| test_kill_process(id) == Err(Errno::SRCH)) {
-            remove(client, url, &subscriptions_of(client, name).await?).await?;
-        }
-    }
-    Ok(())
-}
-
-async fn subscriptions_of(client: &Client, queue: &str) -> Result<Vec<String>, CallError> {
-    let (mut arns, mut token) = (Vec::new(), Vec::<(&str, String)>::new());
-    for _ in 0..PAGES_MAX {
-        let page = client
-            .query(Service::Sns, "ListSubscriptions", &token)
-            .await?;
-        let is_own = |it: &&Element| it.text_of("Endpoint").rsplit(':').next() == Some(queue);
-        let own = page.items("Subscriptions").iter().filter(is_own);
-        arns.extend(own.map(|it| it.text_of("SubscriptionArn").to_owned()));
-        match page.text_of("NextToken") {
-            "" => break,
-            next => token = vec![("NextToken", next.to_owned())],
-        }
-    }
-    Ok(arns)
 }
 
 /// Converts the document that SNS sends to a queue. Returns the ID of the published message, and the

@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::process::Stdio;
 use std::time::Duration;
 
+use squorum_client::Address;
 use squorum_types::{QueueArn, Region};
 use tokio::process::Command;
 
@@ -20,6 +21,8 @@ const DEBUG_TIMEOUT: Duration = Duration::from_secs(12 * 60 * 60);
 pub(crate) struct Program {
     words: Vec<OsString>,
     region: Region,
+    /// The variables that make the handler's AWS SDK use the same cluster as this command.
+    connection: Vec<(&'static str, OsString)>,
     pub(crate) name: String,
     pub(super) arn: String,
     pub(super) timeout: Duration,
@@ -30,7 +33,7 @@ pub(crate) struct Program {
 }
 
 impl Program {
-    pub(crate) fn new(arguments: &Arguments, queue: &QueueArn) -> Program {
+    pub(crate) fn new(arguments: &Arguments, queue: &QueueArn, endpoint: &Address) -> Program {
         let name = arguments.function_name.clone().unwrap_or_else(|| {
             let name = arguments.source().name.trim_end_matches(".fifo");
             name.chars().take(NAME_LENGTH_MAX).collect()
@@ -38,7 +41,22 @@ impl Program {
         let QueueArn {
             region, account, ..
         } = queue;
+        let mut connection = vec![("AWS_ENDPOINT_URL_SQS", endpoint.to_string().into())];
+        // At AWS, each service has a host of its own. `AWS_ENDPOINT_URL` is not set, because it
+        // would also redirect the services that Squorum does not provide, such as S3.
+        if squorum_client::aws::aws_region(endpoint).is_none() {
+            let names = ["AWS_ENDPOINT_URL_SNS", "AWS_ENDPOINT_URL_SCHEDULER"];
+            let unset = names.into_iter().filter(|name| is_unset(name));
+            connection.extend(unset.map(|name| (name, endpoint.to_string().into())));
+        }
+        let (ca, profile) = (
+            arguments.connection.ca_file(),
+            arguments.connection.profile(),
+        );
+        connection.extend(ca.map(|it| ("AWS_CA_BUNDLE", it.into())));
+        connection.extend(profile.map(|it| ("AWS_PROFILE", it.into())));
         Program {
+            connection,
             words: arguments.command.clone(),
             region: region.clone(),
             arn: format!(
@@ -75,12 +93,23 @@ impl Program {
         if !self.owns_output() {
             command.stdout(Stdio::piped());
         }
+        if self
+            .connection
+            .iter()
+            .any(|(name, _)| *name == "AWS_PROFILE")
+        {
+            // The SDKs prefer a key in the environment to the profile.
+            command
+                .env_remove("AWS_ACCESS_KEY_ID")
+                .env_remove("AWS_SECRET_ACCESS_KEY");
+        }
         if self.is_watched {
             // Python's cache misses an edit that keeps the size and falls into the same second.
             command.env("PYTHONDONTWRITEBYTECODE", "1");
         }
         command
             .args(&self.words[1..])
+            .envs(self.connection.iter().cloned())
             .env("AWS_LAMBDA_RUNTIME_API", api.to_string())
             .env("AWS_LAMBDA_FUNCTION_NAME", &self.name)
             // This variable would make the runtime ask for several events at once.
@@ -103,8 +132,11 @@ impl Program {
                 env::current_dir().unwrap_or_default().into(),
             ),
         ];
-        let is_unset = |name: &str| env::var_os(name).is_none_or(|value| value.is_empty());
         command.envs(defaults.into_iter().filter(|(name, _)| is_unset(name)));
         command
     }
+}
+
+fn is_unset(name: &str) -> bool {
+    env::var_os(name).is_none_or(|value| value.is_empty())
 }

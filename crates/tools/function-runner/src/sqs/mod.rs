@@ -1,6 +1,7 @@
 //! Receives from a queue through the SQS API.
 
 mod message;
+mod unmatched;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,13 +15,15 @@ use squorum_client::reference::Reference;
 use squorum_push::Source;
 use squorum_types::limits::BATCH_ENTRIES_MAX;
 use squorum_types::service::{
-    ChangeVisibilityEntry, Delivery, MessageError, PendingReceive, ReceiveRequest, ServiceError,
+    ChangeVisibilityEntry, Delivery, MessageError, PendingReceive, ReceiveRequest, ReceivedMessage,
+    ServiceError,
 };
 use squorum_types::{QueueArn, lease_handle};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::time::{Instant, sleep};
 
 use self::message::Message;
+use self::unmatched::Unmatched;
 use crate::Error;
 
 /// Time for which we wait at startup for a node that can serve requests, and the pause between
@@ -39,6 +42,8 @@ pub(crate) struct Queue {
     pub(crate) arn: QueueArn,
     pub(crate) visibility_timeout: Duration,
     accepts_lease_handles: bool,
+    has_dead_letter_queue: bool,
+    unmatched: Unmatched,
 }
 
 impl Queue {
@@ -53,15 +58,7 @@ impl Queue {
         let mut has_warned = false;
         loop {
             match describe(&client, endpoint, queue).await {
-                Ok((url, arn, visibility_timeout, accepts_lease_handles)) => {
-                    return Ok(Queue {
-                        client,
-                        url,
-                        arn,
-                        visibility_timeout,
-                        accepts_lease_handles,
-                    });
-                }
+                Ok(queue) => return Ok(queue),
                 Err(CallError::Unavailable(error)) if Instant::now() < deadline => {
                     if !std::mem::replace(&mut has_warned, true) {
                         tracing::warn!(error, "waiting for a node");
@@ -122,11 +119,13 @@ impl Queue {
 
     /// Keeps messages hidden for `lease` from now.
     pub(crate) async fn renew(&self, handles: Vec<String>, lease: Duration) {
-        for group in handles.chunks(BATCH_ENTRIES_MAX) {
+        let groups = stream::iter(handles.chunks(BATCH_ENTRIES_MAX));
+        let renewed = groups.for_each_concurrent(RELEASES_MAX, |group| async move {
             if let Err(error) = self.hide(group, lease).await {
-                tracing::warn!(%error, "could not keep the messages of an invocation hidden");
+                tracing::warn!(%error, "could not change the visibility timeout of messages");
             }
-        }
+        });
+        Box::pin(renewed).await;
     }
 
     async fn hide(&self, handles: &[String], duration: Duration) -> EntryResults {
@@ -143,13 +142,11 @@ impl Queue {
     }
 }
 
-/// Returns the URL, the ARN and the visibility timeout of a queue, and whether it accepts lease
-/// handles.
 async fn describe(
     client: &Client,
     endpoint: &Address,
     queue: &Reference,
-) -> Result<(String, QueueArn, Duration, bool), CallError> {
+) -> Result<Queue, CallError> {
     let url = match &queue.account {
         // This needs no permission for `GetQueueUrl`.
         Some(account) => format!("{endpoint}/{account}/{}", queue.name).into(),
@@ -159,7 +156,8 @@ async fn describe(
             found["QueueUrl"].clone()
         }
     };
-    let input = json!({"QueueUrl": url, "AttributeNames": ["QueueArn", "VisibilityTimeout"]});
+    let names = ["QueueArn", "VisibilityTimeout", "RedrivePolicy"];
+    let input = json!({"QueueUrl": url, "AttributeNames": names});
     let output: Value = client.sqs("GetQueueAttributes", &input).await?;
     let attribute = |name: &str| output["Attributes"][name].as_str();
     let read = || {
@@ -169,8 +167,15 @@ async fn describe(
     };
     let missing = || CallError::InvalidResponse("a queue attribute is missing".to_owned());
     let (url, arn, visibility_timeout) = read().ok_or_else(missing)?;
-    let accepts_lease_handles = probe_lease_handles(client, &url).await?;
-    Ok((url, arn, visibility_timeout, accepts_lease_handles))
+    Ok(Queue {
+        client: client.clone(),
+        accepts_lease_handles: probe_lease_handles(client, &url).await?,
+        has_dead_letter_queue: attribute("RedrivePolicy").is_some_and(|it| !it.is_empty()),
+        unmatched: Unmatched::default(),
+        url,
+        arn,
+        visibility_timeout,
+    })
 }
 
 /// Returns `true` if a queue accepts lease handles. The request also has an invalid handle, which
@@ -234,7 +239,13 @@ struct Received {
 }
 
 impl Source for QueueSource {
+    const KEEPS_REJECTED: bool = true;
+
     async fn ready(&self) {}
+
+    async fn set_aside(&self, messages: Vec<ReceivedMessage>) {
+        self.queue.set_aside(messages).await;
+    }
 
     async fn receive(&self, request: ReceiveRequest) -> Result<Delivery, ServiceError> {
         let input = json!({
