@@ -34,6 +34,8 @@ class Repository:
         self.under: tuple[str, ...] = ()
         # Whether `create` gets `--new-target`. Tests that share a node each have their own target.
         self.may_be_new = True
+        # Whether `restore` gets `--yes`.
+        self.confirms = True
 
     def create(self, node: Node, *options: str) -> dict:
         return self.succeed("create", *options, node=node)
@@ -110,6 +112,8 @@ class Repository:
         program = binary("squorum", "SQUORUM_BINARY")
         if command == "create" and self.may_be_new and _has_new_target_flag(program):
             options = (*options, "--new-target")
+        if command == "restore" and self.confirms:
+            options = (*options, "--yes")
         with subprocess.Popen(
             [*self.under, *under, program, "backup", command, *location, *options, "-o", output],
             env=self._environment(node),

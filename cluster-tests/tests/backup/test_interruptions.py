@@ -262,6 +262,7 @@ def test_ctrl_c_cleans_up_and_explains(source, start_node, repository, command, 
     assert notes[0].startswith("Stopping.")
     assert "the command was interrupted" in error
     assert ("Run the command again" in error) == (command == "restore")
+    assert ("no backup was recorded" in error) == (command == "create")
     assert (repository.locks(), repository.ids()) == ([], ids)
 
 

@@ -1,5 +1,6 @@
 """What clients see during and after a restore, and when a cluster refuses one."""
 
+import json
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime, timedelta
 
@@ -125,6 +126,17 @@ def test_a_cluster_that_has_held_a_message_is_refused(backed_up, start_node, rep
     assert "has already held messages" in repository.fail("restore", node=target)
     assert "has already held messages" in repository.fail("restore", node=backed_up)
     assert queue_names(queue.sqs) == ["own"]
+
+
+@pytest.mark.usefixtures("backed_up")
+def test_replacing_existing_resources_needs_confirmation(start_node, repository):
+    queue = new_queue(target := start_node(), "own")
+    repository.confirms = False
+    error = json.loads(repository.fail("restore", node=target))["error"]
+    assert "would replace 1 queue, 0 topics" in error
+    assert queue_names(queue.sqs) == ["own"]
+    repository.restore(target, "--yes")
+    assert queue_names(queue.sqs) == ["jobs"]
 
 
 @pytest.mark.usefixtures("backed_up")

@@ -64,6 +64,7 @@ containers:
       - backup
       - restore
       - {{ include "squorum.backupTarget" . }}
+      - --yes
       {{- with .Values.backup.restoreCluster }}
       - --cluster={{ . }}
       {{- end }}

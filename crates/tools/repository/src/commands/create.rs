@@ -14,7 +14,7 @@ use squorum_client::transport::percent_encode;
 use squorum_types::{GroupId, Timestamp};
 
 use super::cluster::{Cluster, TIMEOUT};
-use super::interrupt::Interrupt;
+use super::interrupt::{Interrupt, NO_BACKUP};
 use super::keep_alive::KeepAlive;
 use super::pace::Pace;
 use super::progress::Bar;
@@ -142,7 +142,7 @@ fn write(
         let remedy = "omit --existing to create the first backup";
         return Err(target::refusal(location, remedy));
     }
-    let interrupt = Interrupt::listen()?;
+    let interrupt = Interrupt::listen(NO_BACKUP)?.defer()?;
     let mut source = interrupt.guard(source);
     let mut options = CreateOptions {
         is_full: arguments.full,

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use squorum_client::output::complain;
+use squorum_client::output::{complain, report_error};
 use squorum_types::GroupId;
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -15,12 +15,21 @@ use crate::{Capture, ChunkPage, RepositoryError, Source};
 
 /// The process exits without cleaning up if the command has not ended this long after a signal.
 const GRACE_PERIOD: Duration = Duration::from_secs(10);
+const INTERRUPTED: &str = "the command was interrupted";
+pub(super) const NO_BACKUP: &str = "no backup was recorded, so start it again to create one";
 
-pub(super) struct Interrupt(Arc<AtomicBool>);
+#[derive(Default)]
+struct State {
+    is_set: AtomicBool,
+    is_deferred: AtomicBool,
+}
+
+pub(super) struct Interrupt(Arc<State>);
 
 impl Interrupt {
-    /// Handles the signals for the rest of the process's life. A second signal ends it at once.
-    pub(super) fn listen() -> io::Result<Interrupt> {
+    /// Handles the signals for the rest of the process's life. Until [`defer`](Self::defer) is called,
+    /// a signal ends the process with `advice`.
+    pub(super) fn listen(advice: &'static str) -> io::Result<Interrupt> {
         let mut builder = tokio::runtime::Builder::new_current_thread();
         let runtime = builder.enable_all().build()?;
         let (mut interrupt, mut terminate) = {
@@ -30,8 +39,8 @@ impl Interrupt {
                 signal(SignalKind::terminate())?,
             )
         };
-        let is_set = Arc::new(AtomicBool::new(false));
-        let flag = Arc::clone(&is_set);
+        let shared = Arc::new(State::default());
+        let state = Arc::clone(&shared);
         let watch = async move {
             let mut next_signal = async || {
                 tokio::select! {
@@ -40,18 +49,28 @@ impl Interrupt {
                 }
             };
             next_signal().await;
-            flag.store(true, Ordering::Relaxed);
-            complain("Stopping. Press Ctrl-C again to exit without cleaning up.");
-            let _ = tokio::time::timeout(GRACE_PERIOD, next_signal()).await;
+            state.is_set.store(true, Ordering::SeqCst);
+            if state.is_deferred.load(Ordering::SeqCst) {
+                complain("Stopping. Press Ctrl-C again to exit without cleaning up.");
+                let _ = tokio::time::timeout(GRACE_PERIOD, next_signal()).await;
+            } else {
+                report_error(format!("{INTERRUPTED}; {advice}"));
+            }
             std::process::exit(1)
         };
         std::thread::Builder::new().spawn(move || runtime.block_on(watch))?;
-        Ok(Interrupt(is_set))
+        Ok(Interrupt(shared))
+    }
+
+    /// Makes the first signal fail [`check`](Self::check) instead. A second one ends the process.
+    pub(super) fn defer(self) -> Result<Interrupt, RepositoryError> {
+        self.0.is_deferred.store(true, Ordering::SeqCst);
+        self.check().map(|()| self)
     }
 
     pub(super) fn check(&self) -> Result<(), RepositoryError> {
-        match self.0.load(Ordering::Relaxed) {
-            true => Err(RepositoryError::other("the command was interrupted")),
+        match self.0.is_set.load(Ordering::SeqCst) {
+            true => Err(RepositoryError::other(INTERRUPTED)),
             false => Ok(()),
         }
     }
@@ -70,19 +89,26 @@ struct Guarded<'a> {
     source: &'a mut dyn Source,
 }
 
+impl Guarded<'_> {
+    fn check(&self) -> Result<(), RepositoryError> {
+        let explain = |error| RepositoryError::other(format!("{error}; {NO_BACKUP}"));
+        self.interrupt.check().map_err(explain)
+    }
+}
+
 impl Source for Guarded<'_> {
     fn capture(&mut self) -> Result<Capture, RepositoryError> {
-        self.interrupt.check()?;
+        self.check()?;
         self.source.capture()
     }
 
     fn list(&mut self, group: GroupId, start: &Bytes) -> Result<ChunkPage, RepositoryError> {
-        self.interrupt.check()?;
+        self.check()?;
         self.source.list(group, start)
     }
 
     fn read(&mut self, group: GroupId, start: &Bytes) -> Result<Bytes, RepositoryError> {
-        self.interrupt.check()?;
+        self.check()?;
         self.source.read(group, start)
     }
 }

@@ -22,7 +22,7 @@ use clap::{Args, Subcommand};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use squorum_client::output::{
-    Output, OutputArguments, complain, json_pretty, print_result, render,
+    Output, OutputArguments, json_pretty, print_result, render, report_error,
 };
 
 pub use self::salvage::{Salvage, SalvageRequest, Salvaged, SalvagedGroup};
@@ -61,8 +61,9 @@ enum BackupCommand {
     /// Restore a backup into a running cluster in which no client has sent a message
     ///
     /// Every chunk is checked before the cluster is changed.
-    /// The backup replaces the cluster's queues, topics, users and keys. Clients receive HTTP 503 until
-    /// the restore has finished. If it is interrupted, run the same command again.
+    /// The backup replaces the cluster's queues, topics, users and keys, so the command asks for
+    /// confirmation if there are any. Clients receive HTTP 503 until the restore has finished.
+    /// If it is interrupted, run the same command again.
     Restore(restore::RestoreArguments),
     /// Write a backup from the data directories of stopped nodes
     ///
@@ -104,7 +105,7 @@ impl BackupArguments {
         }));
         match failure {
             Some(failure) => {
-                complain(format!("squorum: {failure}"));
+                report_error(failure);
                 ExitCode::FAILURE
             }
             None => code,

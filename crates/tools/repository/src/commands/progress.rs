@@ -1,5 +1,6 @@
-//! A progress bar on standard error. It is drawn only if that is a terminal.
+//! A progress bar on standard error. If that is not a terminal, an occasional line replaces it.
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
@@ -8,8 +9,10 @@ use squorum_client::output::complain;
 use crate::Progress;
 
 const REDRAW_INTERVAL: Duration = Duration::from_millis(200);
+const LINE_INTERVAL_SECONDS: u64 = 10;
 
-pub(super) struct Bar(ProgressBar);
+/// The bar, and the number of intervals for which a line has been printed.
+pub(super) struct Bar(ProgressBar, AtomicU64);
 
 impl Bar {
     pub(super) fn of_bytes(action: &str) -> Bar {
@@ -30,7 +33,7 @@ impl Bar {
         if let Ok(style) = ProgressStyle::with_template(&template) {
             bar.set_style(style);
         }
-        Bar(bar)
+        Bar(bar.with_prefix(action.to_owned()), AtomicU64::new(0))
     }
 }
 
@@ -44,6 +47,11 @@ impl Progress for Bar {
 
     fn advance(&self, amount: u64) {
         self.0.inc(amount);
+        let due = self.0.elapsed().as_secs() / LINE_INTERVAL_SECONDS;
+        if self.0.is_hidden() && self.1.fetch_max(due, Ordering::Relaxed) < due {
+            let percent = self.0.position() * 100 / self.0.length().unwrap_or(0).max(1);
+            complain(format!("{}: {}%", self.0.prefix(), percent.min(100)));
+        }
     }
 
     fn note(&self, message: &str) {

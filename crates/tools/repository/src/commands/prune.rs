@@ -1,13 +1,13 @@
 //! `squorum backup prune`.
 
-use std::num::{NonZeroU32, NonZeroUsize};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use clap::Args;
+use clap::{Args, value_parser};
 use indicatif::HumanBytes;
 use serde::{Deserialize, Serialize};
 use squorum_types::Timestamp;
 
+use super::interrupt::Interrupt;
 use super::progress::Bar;
 use super::s3::S3Arguments;
 use super::summary::count;
@@ -22,12 +22,12 @@ pub(super) struct PruneArguments {
     target: Location,
 
     /// Keep this many of each cluster's newest backups
-    #[arg(long, value_name = "COUNT")]
-    keep: Option<NonZeroUsize>,
+    #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
+    keep: Option<u32>,
 
     /// Keep the backups of this many days
-    #[arg(long, value_name = "DAYS")]
-    keep_days: Option<NonZeroU32>,
+    #[arg(long, value_name = "DAYS", value_parser = value_parser!(u32).range(1..))]
+    keep_days: Option<u32>,
 
     /// Show what would be deleted, without deleting anything
     #[arg(long)]
@@ -48,10 +48,11 @@ pub(super) struct PruneReport {
 }
 
 pub(super) fn run(arguments: &PruneArguments, s3: &S3Arguments) -> Result<PruneReport, Failure> {
+    Interrupt::listen("the backups to keep are intact; run it again to delete the rest")?;
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as u64;
-    let since = |days: NonZeroU32| Timestamp(now_ms.saturating_sub(u64::from(days.get()) * DAY_MS));
+    let since = |days: u32| Timestamp(now_ms.saturating_sub(u64::from(days) * DAY_MS));
     let retention = Retention {
-        last: arguments.keep.map(NonZeroUsize::get),
+        last: arguments.keep.map(|it| it as usize),
         since: arguments.keep_days.map(since),
     };
     let (repository, bar) = (

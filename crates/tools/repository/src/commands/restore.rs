@@ -6,14 +6,17 @@ use bytes::Bytes;
 use clap::Args;
 use serde::{Deserialize, Serialize};
 use squorum_admin_api::backup::CHUNK_CONTENT_TYPE;
+use squorum_admin_api::queues::QueueList;
 use squorum_admin_api::restore::{
     BackupDescription, GroupProgress, RestoreFinished, RestoreNumber, RestoreStatus, RestoreStep,
     RestoredAccessKey, WrappedMasterKey,
 };
+use squorum_admin_api::topics::TopicList;
 use squorum_backup::{Manifest, Outline, manifest};
 use squorum_client::admin::AdminClient;
+use squorum_client::confirm::ConfirmArguments;
 use squorum_client::connection::ConnectionArguments;
-use squorum_client::table;
+use squorum_client::{RequestError, table};
 use squorum_types::GroupId;
 
 use super::catalog::{Catalog, ClusterPrefix};
@@ -21,7 +24,7 @@ use super::cluster::{Cluster, TIMEOUT};
 use super::interrupt::Interrupt;
 use super::progress::Bar;
 use super::s3::S3Arguments;
-use super::summary::Summary;
+use super::summary::{Summary, count};
 use super::{Failure, Report, existing_backups};
 use crate::{BackupId, Destination, Location, Progress, Repository, RepositoryError};
 
@@ -46,6 +49,9 @@ pub(super) struct RestoreArguments {
     /// Allow a backup without access keys to turn off authentication in the cluster
     #[arg(long)]
     disable_authentication: bool,
+
+    #[command(flatten)]
+    confirm: ConfirmArguments,
 
     #[command(flatten)]
     connection: ConnectionArguments,
@@ -114,12 +120,15 @@ pub(super) fn run(
         )
         .into());
     }
+    let loss = || loss(cluster.admin, &status, is_same);
+    arguments.confirm.ask(&arguments.connection, "yes", loss)?;
+    let interrupt = Interrupt::listen("this run has not changed the cluster")?;
     // The first attempt has checked the chunks, and those that it has loaded are no longer needed.
     if !is_resumed {
         check_chunks(&repository, &manifest).map_err(unchanged)?;
     }
     let backup = describe(&id, &manifest, &outline);
-    let interrupt = Interrupt::listen()?;
+    let interrupt = interrupt.defer()?;
     let begun = cluster.post("/restore", &RestoreStep::Begin { backup });
     let RestoreNumber { restore } =
         begun.map_err(|error| match is_same && !status.is_in_progress {
@@ -150,6 +159,35 @@ pub(super) fn run(
         duration_ms: started_at.elapsed().as_millis() as u64,
         access_keys: finished.access_keys,
     })
+}
+
+/// Describes what a restore would replace. A restore that has begun has already given that up.
+fn loss(
+    admin: &AdminClient,
+    status: &RestoreStatus,
+    is_same: bool,
+) -> Result<Option<String>, RequestError> {
+    if status.is_in_progress || is_same {
+        return Ok(None);
+    }
+    let queues = admin.get::<QueueList>("/queues?limit=1", TIMEOUT);
+    let (queues, topics) =
+        match queues.and_then(|it| Ok((it, admin.get::<TopicList>("/topics", TIMEOUT)?))) {
+            Err(error) if error.is_denied() => {
+                return Ok(Some(
+                    "replace all queues, topics, users and access keys".to_owned(),
+                ));
+            }
+            lists => lists?,
+        };
+    let more = topics.next.map_or("", |_| " or more");
+    let (queues, topics) = (queues.queue_count as u64, topics.topics.len() as u64);
+    Ok(
+        (queues + topics > 0 || status.is_authentication_enabled).then(|| {
+            let (queues, topics) = (count(queues, "queue"), count(topics, "topic"));
+            format!("replace {queues}, {topics}{more} and all users and access keys")
+        }),
+    )
 }
 
 fn choose(

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use squorum_backup::repair::Effects;
 use squorum_client::table;
 
-use super::interrupt::Interrupt;
+use super::interrupt::{Interrupt, NO_BACKUP};
 use super::progress::Bar;
 use super::s3::S3Arguments;
 use super::summary::{Summary, count};
@@ -109,7 +109,7 @@ pub(super) fn run(
         skips_damaged_logs: arguments.skip_damaged_logs,
         skips_damaged_shards: arguments.skip_damaged_shards,
     };
-    let interrupt = Interrupt::listen()?;
+    let interrupt = Interrupt::listen(NO_BACKUP)?.defer()?;
     let mut salvaged = salvage(&request, &Bar::of_items("Reading", "groups"))?;
     if target::is_new(&arguments.to, s3)? {
         target::warn_of_new(&arguments.to);

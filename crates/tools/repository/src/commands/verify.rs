@@ -4,6 +4,7 @@ use clap::Args;
 use serde::{Deserialize, Serialize};
 
 use super::catalog::{Catalog, ClusterPrefix};
+use super::interrupt::Interrupt;
 use super::progress::Bar;
 use super::s3::S3Arguments;
 use super::summary::{Summary, count};
@@ -45,6 +46,7 @@ struct Verified {
 }
 
 pub(super) fn run(arguments: &VerifyArguments, s3: &S3Arguments) -> Result<VerifyReport, Failure> {
+    Interrupt::listen("nothing was changed, and the check is incomplete")?;
     let repository = s3.open(&arguments.target)?;
     let ids = existing_backups(&repository, arguments.id.as_ref())?;
     let ids = match &arguments.id {
