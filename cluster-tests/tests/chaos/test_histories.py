@@ -109,6 +109,15 @@ def test_each_rule_is_reported_by_name(tmp_path, rule, damage):
     assert f"1 violation of the rule “{rule}”" in (tmp_path / "h.html").read_text()
 
 
+def test_a_history_that_was_saved_on_windows_is_read(tmp_path):
+    History().check(tmp_path, "passed")
+    text = (tmp_path / "h.jsonl").read_text()
+    (tmp_path / "saved.jsonl").write_text(text, encoding="utf-8-sig", newline="\r\n")
+    with Chaos(tmp_path, "--check", "saved.jsonl", "-o", "json", as_json=False) as chaos:
+        output, _ = chaos.process.communicate(timeout=60)
+    assert json.loads(output)["verdict"] == "passed"
+
+
 def test_legal_anomalies_pass_and_are_counted(tmp_path):
     history = History()
     # The response to an earlier delivery arrives after the redelivery has been deleted.

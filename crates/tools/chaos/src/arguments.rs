@@ -3,7 +3,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
-use squorum_load::Endpoint;
+use squorum_client::connection::ConnectionArguments;
+use squorum_client::output::{Output, OutputArguments};
 use squorum_types::duration::parse_duration;
 
 use crate::error::Error;
@@ -18,7 +19,8 @@ const RESULT: &str = "Result";
 ///
 /// With no options, this starts three temporary nodes, injects each kind of fault once, and writes
 /// an HTML report. It takes two to three minutes. To test your own application against the failing
-/// cluster, give its command after `--`. To test an existing cluster, use --endpoint and --plan.
+/// cluster, give its command after `--`. To test an existing cluster, use --plan. Without it, the
+/// connection variables are ignored.
 ///
 /// Exits with 0 if the test passed, 1 if a rule was violated, 2 if the test could not start, and 3 if
 /// the result is inconclusive.
@@ -46,23 +48,11 @@ pub struct Arguments {
     #[arg(help_heading = FAULTS)]
     pub(crate) rate: u32,
 
-    /// SQS endpoint URLs of an existing cluster, separated by commas
-    #[arg(long = "endpoint", alias = "endpoint-url", value_name = "URL", value_delimiter = ',', value_parser = parse_endpoint)]
-    #[arg(requires = "plan", help_heading = EXISTING)]
-    pub(crate) endpoints: Vec<Endpoint>,
-
     /// TOML file with the shell commands that inject and heal each fault
-    #[arg(long, value_name = "FILE", requires = "endpoints", help_heading = EXISTING)]
+    ///
+    /// List every node in --endpoint-url, and in --admin to find the leader and to wait for recovery.
+    #[arg(long, value_name = "FILE", help_heading = EXISTING)]
     pub(crate) plan: Option<PathBuf>,
-
-    /// Admin port URLs, separated by commas, used to find the leader and to wait for recovery
-    #[arg(long = "admin", value_name = "URL", value_delimiter = ',', value_parser = parse_endpoint)]
-    #[arg(requires = "endpoints", help_heading = EXISTING)]
-    pub(crate) admins: Vec<Endpoint>,
-
-    /// CA certificate for verifying the endpoints, in PEM format [default: the system's trusted CAs]
-    #[arg(long, env = "SQUORUM_CA", value_name = "FILE", help_heading = EXISTING)]
-    pub(crate) ca: Option<PathBuf>,
 
     /// Path of the HTML report; the history is saved next to it with the extension .jsonl
     ///
@@ -79,19 +69,29 @@ pub struct Arguments {
     /// Check a saved history and write its report, without running a test
     #[arg(long, value_name = "FILE", help_heading = RESULT)]
     #[arg(conflicts_with_all = ["faults", "fault_duration", "duration", "seed", "rate"])]
-    #[arg(conflicts_with_all = ["endpoints", "plan", "admins", "command"])]
+    #[arg(conflicts_with_all = ["endpoint_url", "plan", "admin", "command"])]
     pub(crate) check: Option<PathBuf>,
 
-    /// Print the result as JSON, and redirect the application's output to standard error
+    /// Same as -o json, which also redirects the application's output to standard error
     #[arg(long, help_heading = RESULT)]
-    pub(crate) json: bool,
+    json: bool,
+
+    #[command(flatten)]
+    format: OutputArguments,
+
+    #[command(flatten)]
+    pub(crate) connection: ConnectionArguments,
 
     /// Application to run against the temporary cluster; the faults repeat until it exits
-    #[arg(last = true, conflicts_with_all = ["endpoints", "plan", "admins"])]
+    #[arg(last = true, conflicts_with = "plan")]
     pub(crate) command: Vec<OsString>,
 }
 
 impl Arguments {
+    pub(crate) fn is_json(&self) -> bool {
+        self.json || self.format.output == Output::Json
+    }
+
     pub(crate) fn report_path(&self) -> PathBuf {
         let name = self.check.as_deref().unwrap_or(Path::new("chaos-report"));
         self.report
@@ -128,8 +128,4 @@ impl Arguments {
             report.display()
         )))
     }
-}
-
-fn parse_endpoint(url: &str) -> Result<Endpoint, String> {
-    Endpoint::parse(url.trim())
 }

@@ -22,6 +22,8 @@ pub(crate) enum Error {
     #[error("cannot start the test: {0}")]
     Io(#[from] io::Error),
     #[error("cannot start the test: {0}")]
+    Connection(#[from] squorum_client::RequestError),
+    #[error("cannot start the test: {0}")]
     Setup(String),
 }
 

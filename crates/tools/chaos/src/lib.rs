@@ -25,7 +25,7 @@ mod workload;
 use std::io::Write;
 use std::process::ExitCode;
 
-use squorum_client::output::{complain, say};
+use squorum_client::output::{report_error, say};
 
 use crate::analysis::{Analysis, Verdict};
 pub use crate::arguments::Arguments;
@@ -44,7 +44,7 @@ pub fn run(arguments: &Arguments) -> ExitCode {
         Ok(Verdict::Violated) => 1,
         Ok(Verdict::Inconclusive) => 3,
         Err(error) => {
-            complain(format!("squorum: {error}"));
+            report_error(error);
             EXIT_ERROR
         }
     })
@@ -71,7 +71,7 @@ fn run_and_report(arguments: &Arguments) -> Result<Verdict, Error> {
     };
     let written = private_file::create(files.report)
         .and_then(|mut file| file.write_all(report::html(&analysis).as_bytes()));
-    say(match arguments.json {
+    say(match arguments.is_json() {
         true => report::json(&analysis, &files),
         false => report::text(&analysis, &files),
     });

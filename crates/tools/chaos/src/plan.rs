@@ -108,11 +108,14 @@ pub(crate) fn parse_fault_duration(text: &str) -> Result<Duration, String> {
 }
 
 fn duration<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Duration>, D::Error> {
-    let text = String::deserialize(deserializer)
-        .map_err(|_| "expected a quoted duration such as \"10s\"".to_owned());
-    text.and_then(|text| parse_fault_duration(&text))
-        .map(Some)
-        .map_err(serde::de::Error::custom)
+    let text = match toml::Value::deserialize(deserializer)? {
+        toml::Value::String(text) => text,
+        toml::Value::Integer(seconds) => seconds.to_string(),
+        toml::Value::Float(seconds) => seconds.to_string(),
+        _ => String::new(),
+    };
+    let duration = parse_fault_duration(&text);
+    duration.map(Some).map_err(serde::de::Error::custom)
 }
 
 #[cfg(test)]
@@ -134,11 +137,19 @@ mod tests {
     }
 
     #[test]
+    fn a_duration_can_be_a_number_of_seconds() {
+        for value in ["5", "5.0", "'5'", "'5.0'", "'5s'"] {
+            let faults = parse(format!("{FAULT}duration = {value}").as_bytes()).unwrap();
+            assert_eq!(faults[0].duration, Some(Duration::from_secs(5)), "{value}");
+        }
+    }
+
+    #[test]
     fn errors_give_the_line_but_not_the_command() {
         for (line, expected) in [
             ("undo = 'login secret'", "line 7: unknown field `undo`"),
             ("duration = '1h'", "line 7: a fault can last at most 3m"),
-            ("duration = 5", "line 7: expected a quoted duration"),
+            ("duration = true", "line 7: must be a number of seconds"),
         ] {
             let error = parse(format!("{FAULT}{line}").as_bytes()).unwrap_err();
             assert!(

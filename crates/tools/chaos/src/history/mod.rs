@@ -51,14 +51,16 @@ impl History {
                 return Err(invalid(format!("line {number} is longer than 1 MiB")));
             }
             let is_last = !line.ends_with(b"\n");
-            match (number, serde_json::from_slice(&line)) {
+            let json = line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&line);
+            match (number, serde_json::from_slice(json)) {
                 (1, Ok(Record::Run(run))) if run.format == FORMAT => history.run = run,
                 (1, Ok(Record::Run(run))) => {
                     return Err(invalid(format!("format {} is not supported", run.format)));
                 }
                 (1, _) => {
                     return Err(invalid(
-                        "expected the .jsonl file that a run saves next to its report".to_owned(),
+                        "expected the .jsonl file that a run saves next to its report, in UTF-8"
+                            .to_owned(),
                     ));
                 }
                 (_, Ok(Record::Run(_))) => {

@@ -71,7 +71,7 @@ impl Application {
                     .next()
                     .map(|(_, admin)| ("SQUORUM_ADMIN", format!("http://{admin}"))),
             );
-            if arguments.json {
+            if arguments.is_json() {
                 command.stdout(io::stderr());
             }
         })?;

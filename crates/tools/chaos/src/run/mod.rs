@@ -51,7 +51,17 @@ pub(crate) fn run(arguments: &Arguments) -> Result<(History, TempDir), Error> {
         .map(plan::read)
         .transpose()?
         .unwrap_or_default();
-    if arguments.admins.is_empty()
+    let connection = &arguments.connection;
+    let existing = match &arguments.plan {
+        Some(_) => Some(Target::existing(connection)?),
+        None if connection.has_address_flag() => {
+            let reason =
+                "--endpoint-url and --admin select an existing cluster, which requires --plan";
+            return Err(Error::Argument(reason.to_owned()));
+        }
+        None => None,
+    };
+    if existing.as_ref().is_some_and(|it| it.admins.is_empty())
         && let Some(fault) = plan.iter().find(|fault| fault.needs_leader())
     {
         return Err(Error::Argument(format!(
@@ -62,11 +72,6 @@ pub(crate) fn run(arguments: &Arguments) -> Result<(History, TempDir), Error> {
     if let Some(program) = arguments.command.first() {
         Application::check(program)?;
     }
-    let existing = arguments
-        .endpoints
-        .first()
-        .map(|first| Target::existing(arguments, first))
-        .transpose()?;
     let directory = tempfile::Builder::new()
         .prefix("squorum-chaos-")
         .permissions(Permissions::from_mode(0o700))

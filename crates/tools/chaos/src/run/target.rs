@@ -4,12 +4,13 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use squorum_client::credentials::{Signer, ca_bundle, endpoint_address, region};
+use squorum_client::Address;
+use squorum_client::connection::ConnectionArguments;
+use squorum_client::credentials::{Signer, region};
 use squorum_load::{Client, Credentials, Endpoint};
 use tokio::time::sleep;
 
 use super::{POLL_INTERVAL, log_tail, status};
-use crate::arguments::Arguments;
 use crate::error::Error;
 use crate::local::LocalCluster;
 use crate::workload::Route;
@@ -29,26 +30,19 @@ pub(super) struct Target {
 
 impl Target {
     /// Loads the user's credentials for an existing cluster. This blocks, so call it outside the runtime.
-    pub(super) fn existing(arguments: &Arguments, first: &Endpoint) -> Result<Target, Error> {
-        let ca = arguments.ca.clone().or_else(ca_bundle);
-        let uses_tls = arguments
-            .endpoints
-            .iter()
-            .chain(&arguments.admins)
-            .any(|it| it.is_encrypted);
+    pub(super) fn existing(connection: &ConnectionArguments) -> Result<Target, Error> {
+        let (endpoints, ca) = (connection.endpoints()?, connection.ca_file());
+        let mut admins = connection.admin_flags().to_vec();
+        if !connection.has_address_flag() {
+            admins.extend(connection.admin().map(|it| it.address().clone()));
+        }
+        let uses_tls = endpoints.iter().chain(&admins).any(|it| it.is_encrypted);
         let tls = uses_tls
             .then(|| squorum_tls::client_config(ca.as_deref()))
             .transpose();
         let tls = tls.map_err(|error| Error::Setup(error.to_string()))?;
-        let url = format!(
-            "{}://{}",
-            if first.is_encrypted { "https" } else { "http" },
-            first.authority
-        );
-        let sts = endpoint_address(&url)
-            .ok_or_else(|| Error::Argument(format!("invalid endpoint {url}")))?;
-        let signer =
-            Signer::load(&sts, ca.as_deref()).map_err(|error| Error::Setup(error.to_string()))?;
+        let signer = Signer::load(&endpoints[0], ca.as_deref())
+            .map_err(|error| Error::Setup(error.to_string()))?;
         let mut credentials = placeholder("chaos", region().as_str());
         if let Some(Signer {
             credentials: found, ..
@@ -58,17 +52,16 @@ impl Target {
             credentials.secret_access_key = found.secret;
             credentials.session_token = found.token;
         }
-        let route = |endpoint: &Endpoint| Route {
-            name: endpoint.host.clone(),
-            client: Client::new(
-                vec![endpoint.clone()],
-                Some(credentials.clone()),
-                tls.clone(),
-            ),
+        let route = |address: &Address| {
+            let endpoint = Endpoint::parse(&address.to_string()).map_err(Error::Argument)?;
+            Ok(Route {
+                name: endpoint.host.clone(),
+                client: Client::new(vec![endpoint], Some(credentials.clone()), tls.clone()),
+            })
         };
         Ok(Target {
-            endpoints: arguments.endpoints.iter().map(route).collect(),
-            admins: arguments.admins.iter().map(route).collect(),
+            endpoints: endpoints.iter().map(route).collect::<Result<_, Error>>()?,
+            admins: admins.iter().map(route).collect::<Result<_, Error>>()?,
             region: credentials.region,
             local: None,
         })

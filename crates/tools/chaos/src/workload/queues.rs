@@ -40,16 +40,18 @@ impl Queues {
 
     async fn set_up(&mut self) -> Result<(), String> {
         let name = format!("squorum-chaos-{:016x}", rand::random::<u64>());
+        let servers = Vec::from_iter(self.routes.iter().map(|it| it.name.as_str())).join(" or ");
         let timeout = VISIBILITY_TIMEOUT.as_secs().to_string();
         let standard = json!({ "VisibilityTimeout": timeout });
         let fifo = json!({ "VisibilityTimeout": timeout, "FifoQueue": "true" });
         for (name, attributes) in [(name.clone(), standard), (format!("{name}.fifo"), fifo)] {
             let request = json!({ "QueueName": name, "Attributes": attributes });
             let response = self.call(Action::CreateQueue, &request).await;
-            let response = response.map_err(|failure| format!("CreateQueue failed: {failure}"))?;
-            let url = response["QueueUrl"]
-                .as_str()
-                .ok_or("CreateQueue returned no queue URL")?;
+            let response = response
+                .map_err(|failure| format!("CreateQueue failed at {servers}: {failure}"))?;
+            let url = response["QueueUrl"].as_str().ok_or_else(|| {
+                format!("{servers} returned no queue URL, so it is not an SQS endpoint")
+            })?;
             self.urls.push(url.to_owned());
         }
         let request = json!({ "QueueUrl": self.url(Queue::Fifo), "AttributeNames": ["QueueArn"] });
@@ -60,7 +62,14 @@ impl Queues {
                 &request,
             )
             .await;
-            response.map_err(|failure| {
+            let response = response.map_err(|failure| failure.to_string());
+            let is_served = |it: Value| {
+                it["Attributes"]
+                    .as_object()
+                    .map(drop)
+                    .ok_or("it is not an SQS endpoint".to_owned())
+            };
+            response.and_then(is_served).map_err(|failure| {
                 format!(
                     "endpoint {} does not serve the test queues: {failure}",
                     route.name
