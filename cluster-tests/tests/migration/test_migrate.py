@@ -142,6 +142,8 @@ def test_selection_and_dry_run(source, target, old, new):
 
     foreign = finish(start(source, target, "--queue", "999999999999/jobs"), 1)[1]
     assert "another account or region" in foreign
+    elsewhere = queues[1].url.replace(f":{source.rpartition(':')[2]}/", ":1/")
+    assert f"but --from is {source}" in finish(start(source, target, "--queue", elsewhere), 1)[1]
 
     report = migrate(source, target, "--queue", queues[1].arn)
     assert [change["name"] for change in report["changes"]] == ["dead", "jobs"]

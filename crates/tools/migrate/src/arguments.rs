@@ -3,25 +3,21 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::{Args, ValueEnum};
-use squorum_client::Address;
+use clap::Args;
 use squorum_client::aws::ClientOptions;
+use squorum_client::connection::ConnectionArguments;
 use squorum_client::credentials::endpoint_address;
+use squorum_client::output::OutputArguments;
 use squorum_client::reference::{Kind, Reference};
+use squorum_client::{Address, RequestError};
 use squorum_types::Region;
-use squorum_types::duration::{parse_seconds, seconds_within};
+use squorum_types::duration::seconds_within;
 
 /// A request is retried for this long, which allows for a failover or a restart of either endpoint.
 const RETRY_FOR: Duration = Duration::from_secs(30);
 const SOURCE: &str = "Source";
 const TARGET: &str = "Target";
-
-#[derive(Clone, Copy, Debug, ValueEnum)]
-pub(crate) enum Output {
-    #[value(alias = "table")]
-    Text,
-    Json,
-}
+const ADDRESS_FLAGS: [&str; 2] = ["admin", "endpoint_url"];
 
 #[derive(Debug, Args)]
 pub struct MigrateArguments {
@@ -58,7 +54,7 @@ pub struct MigrateArguments {
     ///
     /// The counters of Amazon SQS can lag by a minute. You can use 0 if the source is Squorum or an
     /// emulator and its producers have stopped.
-    #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = parse_seconds)]
+    #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = seconds_within(0, u32::MAX))]
     pub(crate) quiet_period: u32,
 
     /// Time for which a message stays hidden at the source while it is being moved
@@ -73,9 +69,8 @@ pub struct MigrateArguments {
     #[arg(long, value_name = "SECONDS", value_parser = seconds_within(1, u32::MAX))]
     pub(crate) timeout: Option<u32>,
 
-    /// Output format
-    #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
-    pub(crate) output: Output,
+    #[command(flatten)]
+    pub(crate) format: OutputArguments,
 
     /// URL of the SQS endpoint to move from, such as `https://sqs.eu-west-1.amazonaws.com`
     #[arg(long, value_name = "URL", value_parser = address, help_heading = SOURCE)]
@@ -98,8 +93,11 @@ pub struct MigrateArguments {
     from_ca: Option<PathBuf>,
 
     /// URL of the SQS endpoint to move to
+    ///
+    /// You can give --endpoint-url or --admin instead. Variables never select the target.
     #[arg(long, value_name = "URL", value_parser = address, help_heading = TARGET)]
-    pub(crate) to: Address,
+    #[arg(required_unless_present_any = ADDRESS_FLAGS, conflicts_with_all = ADDRESS_FLAGS)]
+    to: Option<Address>,
 
     /// AWS profile for the target
     ///
@@ -117,6 +115,9 @@ pub struct MigrateArguments {
     /// CA certificates for verifying the target, in PEM format
     #[arg(long, value_name = "FILE", help_heading = TARGET)]
     to_ca: Option<PathBuf>,
+
+    #[command(flatten)]
+    connection: ConnectionArguments,
 }
 
 impl MigrateArguments {
@@ -141,19 +142,24 @@ impl MigrateArguments {
     }
 
     /// Applications keep their region when they switch, so the target defaults to the source's.
-    pub(crate) fn target(&self) -> ClientOptions {
-        let region = self.to_region.clone().or_else(|| aws_region(&self.to));
-        ClientOptions {
+    pub(crate) fn target(&self) -> Result<ClientOptions, RequestError> {
+        let to = (self.to.clone()).map_or_else(|| self.connection.endpoint(), Ok)?;
+        let region = self.to_region.clone().or_else(|| aws_region(&to));
+        let cluster_ca = self
+            .connection
+            .ca_file()
+            .filter(|_| aws_region(&to).is_none());
+        Ok(ClientOptions {
             region: region.or_else(|| self.source().region),
             profile: self.to_profile.clone(),
-            ca: self.to_ca.clone(),
+            ca: self.to_ca.clone().or(cluster_ca),
             retry_for: RETRY_FOR,
-            ..ClientOptions::new(self.to.clone())
-        }
+            ..ClientOptions::new(to)
+        })
     }
 }
 
-fn aws_region(address: &Address) -> Option<Region> {
+pub(crate) fn aws_region(address: &Address) -> Option<Region> {
     squorum_client::aws::aws_region(address).map(|(region, _)| region)
 }
 

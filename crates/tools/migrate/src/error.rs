@@ -25,6 +25,10 @@ impl std::fmt::Display for Side {
 pub(crate) enum MigrateError {
     #[error("cannot start: {0}")]
     Start(std::io::Error),
+    #[error(transparent)]
+    Connection(#[from] squorum_client::RequestError),
+    #[error("--queue is a URL of {0}, but --from is {1}; give the queue's name instead")]
+    OtherSource(String, String),
     #[error("cannot connect to the {0}: {1}")]
     Connect(Side, CallError),
     #[error("cannot read the {0}: {1}")]

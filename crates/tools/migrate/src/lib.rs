@@ -26,10 +26,9 @@ mod transfer;
 use std::process::ExitCode;
 
 use squorum_client::block_on;
-use squorum_client::output::{complain, say};
+use squorum_client::output::{Output, report_error, say};
 
 pub use self::arguments::MigrateArguments;
-use self::arguments::Output;
 use self::error::MigrateError;
 
 impl MigrateArguments {
@@ -38,14 +37,14 @@ impl MigrateArguments {
         let report = block_on(Box::pin(migration::run(self)));
         match report.unwrap_or_else(|error| Err(MigrateError::Start(error))) {
             Ok(report) => {
-                let is_printed = match self.output {
+                let is_printed = match self.format.output {
                     Output::Text => say(report.text()),
                     Output::Json => say(format!("{:#}", serde_json::json!(report))),
                 };
                 ExitCode::from(u8::from(!is_printed || !report.complete))
             }
             Err(error) => {
-                complain(format!("squorum: {error}"));
+                report_error(error);
                 ExitCode::FAILURE
             }
         }

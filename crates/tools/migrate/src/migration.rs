@@ -11,7 +11,7 @@ use squorum_resources::queue_urls;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::sleep;
 
-use crate::arguments::MigrateArguments;
+use crate::arguments::{MigrateArguments, aws_region};
 use crate::drain::Drain;
 use crate::error::{MigrateError, Side};
 use crate::progress::Progress;
@@ -23,11 +23,12 @@ use crate::{definitions, order, same_cluster};
 type Queues = BTreeMap<String, Queue>;
 
 pub(crate) async fn run(arguments: &MigrateArguments) -> Result<Report, MigrateError> {
-    if arguments.from == arguments.to && arguments.source().region == arguments.target().region {
+    let to = arguments.target()?;
+    if arguments.from == to.sqs && arguments.source().region == to.region {
         return Err(MigrateError::SameCluster);
     }
     let source = connect(Side::Source, arguments.source()).await?;
-    let target = connect(Side::Target, arguments.target()).await?;
+    let target = connect(Side::Target, to).await?;
     let export = definitions::read(&source, arguments).await?;
     let mut report = Report::new(arguments, export.warnings);
     // A source without any resources usually means a wrong account or region.
@@ -92,12 +93,23 @@ async fn list(side: Side, client: &Client) -> Result<Queues, MigrateError> {
         .collect())
 }
 
-/// Fails if `--queue` names a queue in another account or region than that of the source.
+/// Fails if `--queue` names a queue in another cluster, account or region than that of the source.
 fn check_selected(arguments: &MigrateArguments, sources: &Queues) -> Result<(), MigrateError> {
     let region = arguments.source().region;
     for queue in &arguments.queues {
         let url = sources.get(&queue.name).map(|it| it.url.as_str());
-        let found = url.and_then(|url| Reference::parse(Kind::Queue, url).ok()?.account);
+        let listed = url.and_then(|url| Reference::parse(Kind::Queue, url).ok());
+        let (found, listed_origin) = listed.map_or((None, None), |it| (it.account, it.origin));
+        let from = &arguments.from;
+        if let Some(origin) = queue.origin.as_ref().filter(|it| *it != from)
+            && queue.origin != listed_origin
+            && aws_region(origin).and(aws_region(from)).is_none()
+        {
+            return Err(MigrateError::OtherSource(
+                origin.to_string(),
+                from.to_string(),
+            ));
+        }
         let is_other_account = found
             .zip(queue.account.as_ref())
             .is_some_and(|(a, b)| a != *b);

@@ -1,6 +1,7 @@
-//! Shows the progress of a migration on standard error. The bar appears only on a terminal.
+//! Shows the progress of a migration on standard error. The bar appears only on a terminal, and an
+//! occasional line replaces it elsewhere.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -11,6 +12,7 @@ use squorum_types::printable::line;
 use crate::queue::Counts;
 use crate::report::{QueueReport, State};
 
+const LINE_INTERVAL_SECONDS: u64 = 10;
 const TEMPLATE: &str =
     "{spinner} [{bar:30}] {human_pos}/{human_len} messages, {elapsed} {wide_msg}";
 
@@ -19,6 +21,7 @@ pub(crate) struct Progress {
     /// Each queue's share of the bar.
     shares: RefCell<BTreeMap<String, Share>>,
     quiet_period_seconds: u32,
+    lines: Cell<u64>,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -38,6 +41,7 @@ impl Progress {
             bar,
             shares: RefCell::default(),
             quiet_period_seconds,
+            lines: Cell::new(0),
         }
     }
 
@@ -65,6 +69,11 @@ impl Progress {
                 true => format!("confirming empty for {} s", self.quiet_period_seconds),
                 false => String::new(),
             });
+        let due = self.bar.elapsed().as_secs() / LINE_INTERVAL_SECONDS;
+        if self.bar.is_hidden() && self.lines.replace(due) < due {
+            let (moved, total) = (self.bar.position(), self.bar.length().unwrap_or(0));
+            self.note(&format!("moved {moved} of {total} messages"));
+        }
     }
 
     pub(crate) fn waiting(&self, name: &str, counts: Counts) {
