@@ -23,9 +23,10 @@ def test_every_form_names_the_same_queue(shell, sqs_of, unique):
         assert shell.json("status", "--queue", *form)["account"] == ACCOUNT
     explain = ("policy", "explain", "--anonymous", "--action", "SendMessage", "--queue", arn)
     assert shell.json(*explain, code=1)["resource"] == arn
+    shell.run("queue", "purge", arn, "--yes")
     bench = ("bench", "send", "--endpoint", shell.node.endpoint, "--duration", "100ms")
     shell.run(*bench, "--connections", "1", "--rate", "100", "--warm-up", "0s", "--queue", arn)
-    assert len(shell.json("queue", "peek", arn)["messages"]) > len(forms)
+    assert len(shell.json("queue", "peek", arn)["messages"]) > 0
 
 
 @pytest.mark.parametrize("source", ["AWS_REGION", "AWS_DEFAULT_REGION", "profile"])
