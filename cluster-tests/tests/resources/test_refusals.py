@@ -29,6 +29,7 @@ REFUSED = {
     "role/nobody does not exist": SCHEDULE + "queue = 'first'\nrole = 'nobody'",
     "does not allow scheduler": SCHEDULE.replace("scheduler.am", "sns.am") + "queue = 'first'",
     "KmsKeyArn": SCHEDULE + f"queue = 'first'\nkms-key-arn = '{QUEUE.replace('sqs', 'kms')}key/a'",
+    "cannot have HTTP": "[topics.t]\nmaximum-message-size = 300000\nsubscriptions = [{url = 'http://127.0.0.1:1'}]",
     "user stranger": f"policy = '{STRANGER}'",
     "expire on arrival": PAIR + "message-retention-period = '4d'",
 }

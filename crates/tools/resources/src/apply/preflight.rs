@@ -123,8 +123,8 @@ impl Target {
         )
     }
 
-    /// Checks that the queues and the topic that a change refers to exist or are declared, and that a
-    /// new dead-letter queue is usable.
+    /// Checks that the queues and the topic that a change refers to exist or are declared, and that their
+    /// settings permit it.
     pub async fn check_references(&self, change: &Change) -> Result<(), String> {
         let (item, scope) = (&self.items[change.item], self.known_scope());
         let declared = item.references(&scope);
@@ -151,6 +151,23 @@ impl Target {
             return Err(format!(
                 "the topic {name} does not exist; declare it or correct its name"
             ));
+        }
+        if change
+            .differences
+            .iter()
+            .any(|it| it.setting == "fifo-throughput-scope" && it.from == "MessageGroup")
+        {
+            return Err("fifo-throughput-scope cannot change back to Topic".to_owned());
+        }
+        let topic = item.topics.first().filter(|_| declared.has("url"));
+        let topic = topic.and_then(|name| self.item(Kind::Topic, name));
+        if topic.is_some_and(|it| {
+            it.applied(&scope).get("maximum-message-size").as_i64() > Some(262_144)
+        }) {
+            return Err(
+                "a topic with a maximum-message-size above 262144 cannot have HTTP subscriptions"
+                    .to_owned(),
+            );
         }
         let is_new_pair = change
             .differences
