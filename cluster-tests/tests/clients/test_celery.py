@@ -9,6 +9,7 @@ import pytest
 
 from squorum_tests.machines.name_server import NameServer
 from squorum_tests.nodes.cluster import PORT
+from squorum_tests.nodes.shell import Shell
 from squorum_tests.programs import clients
 from squorum_tests.programs.background import ended_by_a_signal, wait_for
 from squorum_tests.programs.outage import JOBS, Outage
@@ -88,6 +89,20 @@ def test_results(python, node, sqs, unique, variables, tmp_path):
     made = Queue(sqs, sqs.get_queue_url(QueueName=name)["QueueUrl"])
     assert made.counters() == (0, 0, 0)
     assert made.attributes()["VisibilityTimeout"] == "30"
+
+
+def test_a_user_who_is_limited_to_a_prefix(python, make_node, variables, tmp_path):
+    node = make_node()
+    node.found_closed()
+    node.start()
+    root = Shell(tmp_path, node, access_keys.ROOT.environment)
+    made = root.json("user", "add", "shop", "--allow", "*", "--queue", "shop-*")
+    key = access_keys.AccessKey(made["access_key_id"], made["secret_access_key"])
+    given = variables(node.place.host, node.port, "shop-tasks")
+    given["BROKER_URL"] = f"sqs://{key.in_url}@{node.place.host}:{node.port}"
+    add = "from tasks import add; print(add.delay(1, 2).get(timeout=60))"
+    with worker(python, tmp_path, given, 1):
+        assert clients.run([python, "-c", add], "", DIRECTORY, **given).strip() == "3"
 
 
 def test_purge(python, node, queue, variables):

@@ -8,7 +8,12 @@ import pytest
 from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.node import Node
 from squorum_tests.nodes.shell import Shell
+from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
+from squorum_tests.sqs.policies import allow, document
+from squorum_tests.sqs.queue import queue_on
+from squorum_tests.sqs.schedule import Group, fill, scheduler_at
+from squorum_tests.sqs.topic import queue_arn
 
 FAR = ("--cron", "0 3 * * ? 2090")
 
@@ -20,7 +25,11 @@ def shell(tmp_path_factory):
         patch.setattr(access_keys, "is_secured", False)
         node = Node(tmp_path_factory.mktemp("open"))
         with started(node):
-            yield Shell(tmp_path_factory.mktemp("home"), node)
+            user = Shell(tmp_path_factory.mktemp("home"), node)
+            for name in ("jobs", "a", "a.fifo", "dead"):
+                user.run("queue", "create", name)
+            user.run("topic", "create", "events")
+            yield user
 
 
 def wait_for_last_run(shell: Shell, name: str) -> dict:
@@ -31,10 +40,55 @@ def wait_for_last_run(shell: Shell, name: str) -> dict:
     return details
 
 
-def test_a_missing_queue_gives_a_warning(shell):
-    _, errors = shell.outputs("schedule", "create", "typo", *FAR, "--queue", "jbos")
-    assert "jbos does not exist yet" in errors
-    shell.run("schedule", "delete", "typo", "--yes")
+def test_a_missing_target_is_refused(shell):
+    for flags in ("--queue jbos", "--topic jbos", "--queue jobs --dead-letter-queue jbos"):
+        refusal = shell.error("schedule", "create", "typo", *FAR, *flags.split())
+        assert "does not exist" in refusal
+        assert "jbos" in refusal
+    assert "does not exist" in shell.error("schedule", "show", "typo")
+
+
+def test_a_schedule_is_disabled_enabled_and_run(shell):
+    shell.run("queue", "create", "manual.fifo")
+    (shell.home / "input").write_text("<aws.scheduler.schedule-arn>", encoding="utf-8-sig")
+    flags = "--rate 1h --start 2090-01-01T01:00:00+0100 --window 5m --description d --max-age 1h"
+    flags += " --queue manual.fifo --message-group-id m --input file://input"
+    arn = shell.json("schedule", "create", "manual", *flags.split())["ScheduleArn"]
+    before = shell.json("schedule", "show", "manual")
+    assert before["next_runs"][0]["local"] == "2090-01-01T00:00:00+00:00"
+
+    assert shell.json("schedule", "disable", "manual") == {"arn": arn, "state": "disabled"}
+    shell.run("schedule", "run", "manual")
+    assert shell.json("schedule", "show", "manual")["state"] == "disabled"
+    shell.run("schedule", "enable", "manual")
+    shell.json("schedule", "run", "manual")
+    peek = ("queue", "peek", "manual.fifo")
+    wait_for(lambda: [it["Body"] for it in shell.json(*peek)["messages"]] == [arn] * 2)
+    after = shell.json("schedule", "show", "manual")
+    changed = {key for key in before if before[key] != after[key]}
+    assert changed == {"modified_at_ms", "counts", "last_run", "last_run_at_ms", "last_outcome"}
+
+    shell.run("queue", "delete", "manual.fifo", "--yes")
+    for command in ("run", "enable"):
+        assert "does not exist" in shell.error("schedule", command, "manual")
+        assert "the schedule does not exist" in shell.error("schedule", command, "other")
+    assert shell.json("schedule", "show", "manual")["counts"] == after["counts"]
+
+
+def test_disabling_asks_if_it_cancels_a_due_run(shell):
+    shell.run("queue", "create", "full")
+    fill(queue_on(shell.node, "full"))
+    shell.run("schedule", "create", "blocked", "--rate", "1h", "--queue", "full")
+    wait_for(lambda: shell.json("schedule", "show", "blocked")["retry"] is not None)
+    assert "nothing was sent" in shell.error("schedule", "run", "blocked")
+    assert "--yes" in shell.error("schedule", "disable", "blocked")
+    shell.run("schedule", "disable", "blocked", "--yes")
+
+
+def test_a_time_can_have_any_form_of_offset(shell):
+    for number, text in enumerate(("T18:00:00+0100", " 18:00+01", "T17:00Z", "T17:00:00")):
+        create = ("schedule", "create", f"at{number}", "--at", f"2090-01-31{text}")
+        assert shell.json(*create, "--queue", "jobs")["NextRun"] == "2090-01-31T17:00:00+00:00"
 
 
 def test_a_schedule_is_created_shown_listed_and_deleted(shell):
@@ -95,9 +149,10 @@ def test_show_reports_the_outcome_of_the_last_run(shell):
     past = ("--at", "2020-01-01T00:00:00Z")
     on_sqs_port = ("--endpoint-url", shell.node.endpoint)
     shell.run("schedule", "create", "sent", *past, "--queue", "due", "--input", "a", *on_sqs_port)
-    shell.run("schedule", "create", "lost", *past, "--queue", "missing")
+    Group(scheduler_at(shell.node.endpoint)).create("lost", queue_arn("missing"))
     assert shell.json("queue", "receive", "due", "--wait", "20")["Messages"][0]["Body"] == "a"
     assert wait_for_last_run(shell, "sent")["state"] == "completed"
+    shell.run("schedule", "delete", "sent")
     failure = wait_for_last_run(shell, "lost")["last_run"]["failure"]
     shown = shell.run("schedule", "show", "lost")
     assert "dropped" in shown
@@ -120,11 +175,12 @@ def test_a_mistake_is_explained(shell):
     assert "not a valid schedule name" in shell.error("schedule", "show", "a?b")
 
 
-def test_a_role_is_required_with_authentication(make_node, tmp_path):
+def test_a_role_that_may_send_is_required_with_authentication(make_node, tmp_path):
     node = make_node()
     node.found_closed()
     node.start()
     root = Shell(tmp_path, node, access_keys.ROOT.environment)
+    jobs, _ = (root.json("queue", "create", it)["QueueArn"] for it in ("jobs", "dead"))
     create = ("schedule", "create", "a", *FAR, "--queue", "jobs")
     assert "add --role" in root.error(*create)
     assert "add --role" in root.error(*create, "--endpoint-url", node.endpoint)
@@ -132,6 +188,16 @@ def test_a_role_is_required_with_authentication(make_node, tmp_path):
     trust = {"Statement": {"Effect": "Allow", "Principal": principal, "Action": "sts:AssumeRole"}}
     iam = client.of_service("iam", node.endpoint, access_keys.ROOT)
     role = iam.create_role(RoleName="r", AssumeRolePolicyDocument=json.dumps(trust))["Role"]
+    assert "does not exist" in root.error(*create, "--role", "missing")
+    assert "sqs:sendmessage" in root.error(*create, "--role", "r").lower()
+    policy = document(allow("sqs:SendMessage", jobs))
+    iam.put_role_policy(RoleName="r", PolicyName="p", PolicyDocument=policy)
+    assert ":dead" in root.error(*create, "--role", "r", "--dead-letter-queue", "dead")
     root.run(*create, "--role", "r")
+    root.run("schedule", "run", "a")
+    iam.delete_role_policy(RoleName="r", PolicyName="p")
+    root.run("schedule", "disable", "a")
+    for command in ("run", "enable"):
+        assert "not authorized" in root.error("schedule", command, "a")
     assert root.json("schedule", "show", "a")["role"] == role["Arn"]
     root.run("schedule", "delete", "a", "--yes")

@@ -7,6 +7,7 @@ from squorum_tests.nodes.shell import Shell
 from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.identities import new_user
+from squorum_tests.sqs.topic import RAW, Topic, queue_arn
 
 
 @pytest.fixture(scope="module")
@@ -51,9 +52,9 @@ def test_each_command_needs_only_its_own_permission(anonymous, root):
 
     root.run("topic", "create", "events")
     subscribe = ("topic", "subscribe", "events", "jobs", "--raw")
-    assert "--grant" in root.outputs(*subscribe)[1]
-    for _ in range(2):
-        assert root.outputs(*subscribe, "--grant")[1] == ""
+    assert "without --no-grant" in root.outputs(*subscribe, "--no-grant")[1]
+    for flags in ((), ("--grant",)):
+        assert root.outputs(*subscribe, *flags)[1] == ""
     assert len(root.json("queue", "policy", "jobs")["Statement"]) == 1
     assert sender.json("topic", "publish", "events", "b")["MessageId"]
     assert root.json("queue", "receive", "jobs", "--wait", "20")["Messages"][0]["Body"] == "b"
@@ -76,8 +77,8 @@ def test_the_data_directory_does_not_replace_an_access_key(anonymous):
 
 def test_the_suggested_commands_repair_a_subscription(root):
     root.run("queue", "create", "healthy")
-    root.run("topic", "create", "news")
-    root.run("topic", "subscribe", "news", "reader", "--raw")
+    sns = client.of_service("sns", root.node.endpoint, access_keys.ROOT)
+    Topic(sns, "news").subscribe(queue_arn("reader"), **RAW)
     wait_for(lambda: "failing subscription" in root.run("queue", "list"))
     assert "No problems" not in root.run("queue", "list")
     for expected in ("queue create", "topic subscribe"):
@@ -94,7 +95,7 @@ def test_the_user_commands_accept_the_admin_port(root):
     root = root.having(AWS_ENDPOINT_URL=f"http://127.0.0.1:{free_port()}")
     assert "aws_secret_access_key" in root.run("user", "add", "bea", "--on-call", *admin)
     assert "bea" in root.run(*admin, "user", "list")
-    root.run("user", *admin, "remove", "bea")
+    root.run("user", *admin, "remove", "bea", "--yes")
     assert "bea" not in root.run("user", "list", "--endpoint-url", root.node.endpoint)
 
 

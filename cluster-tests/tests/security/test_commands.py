@@ -107,7 +107,7 @@ def test_user_gets_a_key_another_one_and_goes(commands):
     assert (user["name"], user["policies"]) == ("ana", ["queues"])
     assert first[0] not in str(user["access_keys"])
 
-    commands.run("user", "remove", "ana")
+    commands.run("user", "remove", "ana", "--yes")
     assert "security token" in refusal(new.send_message, QueueUrl=url, MessageBody="gone")
     assert "no users" in commands.run("user", "list")
 

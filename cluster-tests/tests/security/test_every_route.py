@@ -198,6 +198,8 @@ ROUTES = {
     ("GET", "/functions/{name}/history"): True,
     ("GET", "/schedules"): True,
     ("GET", "/schedules/{group}/{name}"): True,
+    ("GET", "/schedules/{group}/{name}/check"): True,
+    ("POST", "/schedules/{group}/{name}/run"): True,
     ("POST", "/nodes"): True,
     ("POST", "/nodes/prepare-stop"): True,
     ("POST", "/upgrade"): True,

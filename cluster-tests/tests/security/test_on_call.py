@@ -20,7 +20,7 @@ from squorum_tests.sqs.topic import Topic, envelope_in
 
 SCHEDULE = "/schedules/{group}/{name}"
 PEEKS = {f"/queues/{{account}}/{{name}}/{it}" for it in ("messages", "groups", "causes")}
-PRIVILEGED = {"/access", "/backup/chunk", "/backup/chunks", "/restore"}
+PRIVILEGED = {"/access", "/backup/chunk", "/backup/chunks", "/restore", f"{SCHEDULE}/check"}
 QUERIES = {
     "/status/queue": (("name", "jobs.fifo"),),
     "/policy/explain": (("action", "sqs:ListQueues"), ("user", "ana")),

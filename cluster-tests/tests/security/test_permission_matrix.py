@@ -610,6 +610,8 @@ ADMIN = {
     ("GET", "/functions/{name}/history"): "GetStatus",
     ("GET", "/schedules"): "scheduler:ListSchedules",
     ("GET", "/schedules/{group}/{name}"): "scheduler:GetSchedule",
+    ("GET", "/schedules/{group}/{name}/check"): "scheduler:CreateSchedule",
+    ("POST", "/schedules/{group}/{name}/run"): "RunSchedule",
     ("GET", "/policy/explain"): "ExplainPolicy",
     ("GET", "/keys"): "GetStatus",
     ("POST", "/keys"): "RotateKeys",

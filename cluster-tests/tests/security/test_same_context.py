@@ -263,6 +263,7 @@ def test_secure_reports_what_topics_would_lose(own_node):
     arns = denied.arn, dead.arn
     assert found == {(arns[0], False), (arns[1], True)}
     assert OTHER in root_keys(secure(cluster, "--prepare"))
-    closed = cluster.command(0, "secure", "--data-dir", str(own_node.data_dir))
+    command = ("secure", "--no-grant", "--yes", "--data-dir", str(own_node.data_dir))
+    closed = cluster.command(0, *command)
     assert closed.returncode == 0
     assert all(arn in closed.stderr for arn in arns), closed.stderr

@@ -9,7 +9,7 @@ import pytest
 from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.load import loading
 from squorum_tests.nodes.node import Node
-from squorum_tests.nodes.securing import root_keys, secure
+from squorum_tests.nodes.securing import root_keys, run_secure, secure
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import ANY, OTHER_ACCOUNTS, ROOT, AccessKey
 from squorum_tests.sqs.client import ACCOUNT
@@ -103,7 +103,10 @@ def test_what_a_stranger_leaves_behind_is_named(own_node):
 def test_a_new_root_key_takes_the_place_of_the_older_of_two(own_node):
     cluster = Cluster([own_node])
     made = [root_keys(secure(cluster))[ACCOUNT]]
-    made += [root_keys(secure(cluster, "--new-root-key"))[ACCOUNT] for _ in range(2)]
+    made.append(root_keys(secure(cluster, "--new-root-key"))[ACCOUNT])
+    refused = run_secure(cluster, "--new-root-key")
+    assert (refused.returncode, made[0].id in refused.stderr) == (1, True)
+    made.append(root_keys(secure(cluster, "--new-root-key", "--yes"))[ACCOUNT])
     codes = [code_of(client.of_service("sqs", own_node.endpoint, key).list_queues) for key in made]
     assert codes == ["InvalidClientTokenId", None, None]
     other = secure(cluster, "--new-root-key", "--account", OTHER_ACCOUNTS[0])

@@ -1,8 +1,11 @@
 //! Types for the `/access` endpoint. It is used to enable authentication, and to find out
 //! beforehand which clients would be denied.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 
 use crate::functions::Trigger;
 
@@ -13,6 +16,9 @@ pub enum AccessStep {
     /// Creates the root access keys if they do not exist yet. SQS requests are still accepted
     /// without valid credentials.
     Prepare,
+    /// Adds the policies and roles that the denied subscriptions and schedules need. It changes no
+    /// `Deny` statement or trust policy, and requires the `prepare` step.
+    Grant,
     /// Enables authentication. The `prepare` step must have been completed.
     // We still send this step as `close`, because released versions do not accept the name
     // `enable`.
@@ -81,15 +87,22 @@ pub struct AccessReport {
     /// are dropped or sent to a dead-letter queue.
     #[serde(default)]
     pub denied_subscriptions: Vec<DeniedSubscription>,
-    /// Schedules whose runs are denied while authentication is enabled. One schedule stands for all
-    /// those in its group with the same role and target. At most 20,000 schedules of each group and
-    /// 1,000 such combinations are examined.
+    /// Schedules whose runs or dead letters are denied while authentication is enabled. One schedule
+    /// stands for all those with the same role and target. At most 1,000 schedules are examined,
+    /// starting with one for each combination of a group, a role and a target.
     #[serde(default)]
     pub denied_schedules: Vec<DeniedSchedule>,
+    /// The event source mappings that stop while authentication is enabled, with the reason for each,
+    /// keyed by UUID.
+    #[serde(default)]
+    pub denied_mappings: BTreeMap<String, String>,
     /// The event source mappings and `lambda` subscriptions. They keep running after authentication
-    /// is enabled, unless a policy explicitly denies a mapping.
+    /// is enabled, except for the `denied_mappings`.
     #[serde(default)]
     pub triggers: Vec<Trigger>,
+    /// The IDs of each account's root access keys, starting with the older one.
+    #[serde(default)]
+    pub root_key_ids: BTreeMap<String, Vec<String>>,
     /// The IDs of the members that did not respond. Requests that these members handled are not
     /// included in `denials`.
     #[serde(flatten, with = "crate::renamed::unreachable_nodes")]
@@ -154,8 +167,37 @@ pub struct DeniedSubscription {
 pub struct DeniedSchedule {
     /// The ARN of the schedule.
     pub schedule: String,
+    /// The ARN of its role.
+    #[serde(default)]
+    pub role: String,
+    /// The ARN of its target or its dead-letter queue.
+    #[serde(default)]
+    pub target: String,
     /// The error with which its runs fail.
     pub reason: String,
+}
+
+/// Returns the policy of `queue` with a statement that allows `topics` to send to it, or `None` if it
+/// already has that statement. `topics` is an ARN or a list of ARNs.
+pub fn grant_topics(mut policy: Value, queue: &str, topics: &Value) -> Option<String> {
+    let statement = json!({
+        "Effect": "Allow",
+        "Principal": {"Service": "sns.amazonaws.com"},
+        "Action": "sqs:SendMessage",
+        "Resource": queue,
+        "Condition": {"ArnEquals": {"aws:SourceArn": topics}},
+    });
+    if !policy.is_object() {
+        policy = json!({"Version": "2012-10-17"});
+    }
+    let statements = match policy["Statement"].take() {
+        Value::Array(statements) => statements,
+        Value::Null => Vec::new(),
+        single => vec![single],
+    };
+    let is_new = !statements.contains(&statement);
+    policy["Statement"] = statements.into_iter().chain([statement]).collect();
+    is_new.then(|| policy.to_string())
 }
 
 /// The adapter for the `authentication` field. Released versions call this field `access` and use
@@ -202,5 +244,35 @@ pub(crate) mod authentication {
             Access::Prepared => Authentication::Prepared,
             Access::Closed => Authentication::Enabled,
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use std::collections::BTreeSet;
+
+    use squorum_types::Random;
+
+    use super::*;
+
+    #[test]
+    fn grants_keep_the_policy_and_add_each_topic_once() {
+        let own = json!({"Sid": "Own", "Effect": "Deny"});
+        for seed in 0..100 {
+            let (mut random, mut granted) = (Random::new(seed), BTreeSet::new());
+            let statements = [own.clone(), json!([own])];
+            let mut policy = json!({"Id": "a", "Statement": statements[seed as usize % 2]});
+            for _ in 0..10 {
+                let topic = random.below(5);
+                let new = grant_topics(policy.clone(), "queue", &json!(topic));
+                assert_eq!(new.is_some(), granted.insert(topic), "seed {seed}");
+                policy = new.map_or(policy, |it| serde_json::from_str(&it).unwrap());
+            }
+            let statements = policy["Statement"].as_array().unwrap();
+            assert_eq!((&policy["Id"], &statements[0]), (&json!("a"), &own));
+            assert_eq!(statements.len(), granted.len() + 1, "seed {seed}");
+        }
     }
 }

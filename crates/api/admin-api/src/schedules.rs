@@ -136,6 +136,13 @@ pub struct ScheduleDetails {
     pub counts: RunCounts,
 }
 
+/// The response to `GET /schedules/{group}/{name}/check`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RoleCheck {
+    /// The error with which the runs would be denied. Null if they would be allowed.
+    pub denial: Option<String>,
+}
+
 /// The scheduled time of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ScheduledTime {

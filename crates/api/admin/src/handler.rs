@@ -29,7 +29,7 @@ const DEFAULT_HEADERS: [(&str, &str); 3] = [
 
 /// Lambda identifies an action by its method and path, so `UpdateEventSourceMapping` keeps its own.
 const MAPPINGS_PATH: &str = "/2015-03-31/event-source-mappings/";
-/// The command line creates and deletes schedules at this path. The admin routes below it only read.
+/// The Scheduler API puts only a name after this path, whereas the admin routes also have a group.
 const SCHEDULES_PATH: &str = "/schedules/";
 
 const QUERY_PARAMETERS_MAX: usize = 1_024;
@@ -89,7 +89,7 @@ impl AdminHandler {
     /// Returns the AWS endpoint if the request is for it and it is available.
     fn aws_endpoint(&self, request: &Request<Incoming>) -> Option<AdminEndpoint> {
         let is_requested = match (request.method(), request.uri().path()) {
-            (&Method::POST | &Method::DELETE, path) if path.starts_with(SCHEDULES_PATH) => true,
+            (_, path) if let Some(name) = path.strip_prefix(SCHEDULES_PATH) => !name.contains('/'),
             (&Method::POST, path) => path == AWS_PATH,
             (&Method::PUT, path) => path.starts_with(MAPPINGS_PATH),
             _ => false,

@@ -38,6 +38,7 @@ mod running;
 mod state;
 mod subscription_watch;
 mod visible_queues;
+mod visible_topics;
 
 pub use self::metrics::LostLines;
 pub use self::owner::OwnerToken;

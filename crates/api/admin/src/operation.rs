@@ -29,6 +29,7 @@ use crate::router::Matched;
 use crate::routes::{AuditedResponse, RouteHandler, Rule, Target};
 use crate::state::AdminState;
 use crate::visible_queues::visible_queues;
+use crate::visible_topics::{TOPIC, topic_or_cluster, visible_topics};
 
 /// A request to the admin port, together with its matched route.
 pub(crate) struct RouteCall<'a> {
@@ -204,6 +205,12 @@ impl Operation for RouteCall<'_> {
         if let Rule::Schedules(_) | Rule::Schedule(_) = self.matched.route.rule {
             return self.load_scope(call, loaded).await;
         }
+        if let Rule::Topics(_) = self.matched.route.rule {
+            let account = AccountId::parse(&loaded.target.account);
+            loaded.target.scope = account
+                .or(Some(call.caller.account.clone()))
+                .zip(self.region());
+        }
         let rule @ (Rule::Queue(_) | Rule::Messages(_)) = self.matched.route.rule else {
             return Ok(loaded);
         };
@@ -265,6 +272,9 @@ impl Operation for RouteCall<'_> {
         match self.matched.route.rule {
             Rule::Queue(_) | Rule::Messages(_) => {}
             Rule::Schedules(_) | Rule::Schedule(_) => return Ok(schedules(call, loaded).into()),
+            Rule::Topics(permission) => {
+                return topic_or_cluster(call, permission, target, cluster());
+            }
             _ => return Ok(cluster()),
         }
         let mut access = AccessRequest::from(match &target.queue {
@@ -307,6 +317,16 @@ impl Operation for RouteCall<'_> {
             let visible = visible_queues(call, &running.node.monitor, permission, cluster).await?;
             loaded = loaded.map(|mut loaded| {
                 loaded.target.visible_queues = visible;
+                loaded
+            });
+        }
+        if let Rule::Topics(permission) = self.matched.route.rule
+            && loaded.target.name.is_empty()
+            && self.describe(call, &(), &loaded)?.resource.kind == TOPIC
+        {
+            let visible = visible_topics(call, permission).await?;
+            loaded = loaded.map(|mut loaded| {
+                loaded.target.visible_topics = Some(visible);
                 loaded
             });
         }

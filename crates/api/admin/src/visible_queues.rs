@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use squorum_management::Monitor;
 use squorum_management::monitor::Freshness;
-use squorum_pipeline::{AccessRequest, Call, Requirement};
+use squorum_pipeline::{AccessRequest, Call, Requirement, Resource};
+use squorum_policy::Identity;
 use squorum_types::QueueId;
 
 use crate::reply::RouteError;
@@ -14,7 +15,8 @@ use crate::reply::RouteError;
 ///
 /// A caller with `permission` on the cluster sees every queue for which its own policies do not deny
 /// that permission. Any other caller sees the queues on which it has the permission. Fails like any
-/// other denied request if there are none, or if a policy denies the permission on the cluster.
+/// other denied request if a policy denies the permission on the cluster, or if the caller has it
+/// neither on a queue nor on the ARN with an empty name, which stands for the list.
 pub(crate) async fn visible_queues(
     call: &Call<'_>,
     monitor: &Arc<Monitor>,
@@ -34,7 +36,8 @@ pub(crate) async fn visible_queues(
             }
         } else if meets(Requirement::NotDenied)? {
             let visible = select(Requirement::AllowedByIdentity).await?;
-            if !visible.is_empty() {
+            let list = Resource::queue_name(&call.caller.account, &call.caller.region, "");
+            if !visible.is_empty() || (!is_root(call) && call.allows(permission, &list.into())?) {
                 return Ok(Some(visible));
             }
         }
@@ -42,6 +45,11 @@ pub(crate) async fn visible_queues(
     cluster.requirement = requirement;
     call.authorize(permission, &cluster)?;
     Ok(None)
+}
+
+/// A root user is allowed every ARN of its account, so the empty name grants it nothing.
+pub(crate) fn is_root(call: &Call<'_>) -> bool {
+    matches!(call.requester().principal().identity, Identity::Root)
 }
 
 /// Returns the queues for which the caller meets `requirement`.

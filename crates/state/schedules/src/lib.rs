@@ -26,7 +26,7 @@ pub use self::store::{
     Entry, Payload, ReplaceError, Replacement, ScheduleMetrics, ScheduleStore, StoredSchedule,
 };
 pub use self::targets::{PreparedRun, Run, RunError, Targets};
-pub use self::timetable::{RunTime, Timetable, TimetableError, format_utc};
+pub use self::timetable::{RunTime, Timetable, TimetableError, format_utc, parse_instant};
 
 /// The service that assumes the role of a schedule.
 pub const SERVICE_PRINCIPAL: &str = "scheduler.amazonaws.com";

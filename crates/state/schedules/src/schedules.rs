@@ -11,8 +11,8 @@ use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{AccountId, Caller, Region};
 
 use crate::{
-    Entry, GroupArn, ReplaceError, Replacement, ScheduleArn, ScheduleError, ScheduleStore,
-    StoredSchedule, groups, lifecycle,
+    Entry, GroupArn, ReplaceError, Replacement, Run, RunError, ScheduleArn, ScheduleError,
+    ScheduleStore, StoredSchedule, Targets, groups, lifecycle,
 };
 
 const ATTEMPTS_MAX: usize = 32;
@@ -119,6 +119,39 @@ pub async fn delete(
         }
     }
     Err(ScheduleError::Contended(arn.name().to_owned()))
+}
+
+/// Enqueues an additional run, and returns the new state. The inner error is the reason that the run
+/// has failed, in which case nothing has changed.
+pub async fn run_now(
+    store: &dyn ScheduleStore,
+    targets: &dyn Targets,
+    arn: &ScheduleArn,
+) -> Result<Result<Schedule, RunError>, ScheduleError> {
+    let (place, caller) = (Place::find(store, arn).await?, arn.group.caller());
+    let (StoredSchedule { seq, schedule }, now) = (place.read().await?, store.now());
+    let run = Run::at(arn, &schedule, now.0).ok_or_else(|| no_schedule(arn))?;
+    let prepared = match targets.prepare(&run).await {
+        Ok(prepared) => prepared,
+        Err(error) => return Ok(Err(error)),
+    };
+    let schedule = lifecycle::record_extra_run(schedule, now);
+    let replacement = Replacement {
+        name: arn.name(),
+        expected_seq: seq,
+        schedule: Some(&schedule),
+        payload: Some(prepared.payload),
+        needs_space: false,
+        is_created_by_client: false,
+    };
+    match (store.replace_schedule(&caller, &place.queue, replacement)).await {
+        Ok(()) => prepared.on_commit.into_iter().for_each(|call| call()),
+        Err(ReplaceError::Conflict) => return Err(ScheduleError::Contended(schedule.name)),
+        Err(ReplaceError::Payload(error)) => return Ok(Err(error.into())),
+        Err(ReplaceError::Store(error)) => return Err(place.error(error)),
+    }
+    store.schedule_metrics().enqueued.increment();
+    Ok(Ok(schedule))
 }
 
 /// Logs and counts the runs that a schedule has skipped. `why` continues the words "the runs".

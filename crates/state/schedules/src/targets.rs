@@ -23,6 +23,12 @@ pub trait Targets: Send + Sync + 'static {
     ) -> Result<PreparedRun, RunError>;
 }
 
+impl fmt::Debug for dyn Targets {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Targets")
+    }
+}
+
 /// One attempt to run a schedule.
 #[derive(Clone, Debug)]
 pub struct Run<'a> {
@@ -41,14 +47,22 @@ impl<'a> Run<'a> {
     /// Returns the next attempt at the pending run of a schedule, if it has one.
     pub fn pending(arn: &'a ScheduleArn, schedule: &'a Schedule) -> Option<Run<'a>> {
         let next = schedule.next.as_ref()?;
-        let id = lifecycle::execution_id(&schedule.id, next.scheduled_at_ms);
+        Some(Run {
+            attempt: next.failed_attempts + 1,
+            ..Run::at(arn, schedule, next.scheduled_at_ms)?
+        })
+    }
+
+    /// Returns the first attempt at a run, or `None` if the schedule is a tombstone.
+    pub fn at(arn: &'a ScheduleArn, schedule: &'a Schedule, at_ms: u64) -> Option<Run<'a>> {
+        let id = lifecycle::execution_id(&schedule.id, at_ms);
         Some(Run {
             arn,
             target: schedule.definition.as_ref()?.target.as_ref()?,
             base_url: &schedule.base_url,
-            scheduled_at_ms: next.scheduled_at_ms,
+            scheduled_at_ms: at_ms,
             execution_id: MessageId::from_random(id).to_string(),
-            attempt: next.failed_attempts + 1,
+            attempt: 1,
         })
     }
 

@@ -8,9 +8,10 @@ use squorum_admin_api::access::{
     AccessReport, AccessStep, Authentication, DeniedRequest, RootKeys,
 };
 use squorum_client::admin::AdminClient;
+use squorum_client::confirm::ConfirmArguments;
 use squorum_client::connection::ConnectionArguments;
 use squorum_client::output::{
-    Output, OutputArguments, complain, json_pretty, print_result, render,
+    Output, OutputArguments, complain, count, json_pretty, print_result, render,
 };
 use squorum_client::{RequestError, table};
 use squorum_types::AccountId;
@@ -34,7 +35,9 @@ To enable authentication without interrupting existing clients:
   3. Run `squorum secure --check` to find clients that would still be denied.
   4. Run `squorum secure` to enable authentication.
 
-On a new cluster, you can run `squorum secure` alone to create the keys and enable authentication in one step.";
+On a new cluster, you can run `squorum secure` alone to create the keys and enable authentication in one step.
+If existing subscriptions or schedules lack policies or roles, the command offers to add them. It does not
+enable authentication while a subscription, a schedule or a mapping would stop, unless you add --no-grant.";
 
 const PREPARED: &str = "\
 The root access keys exist, but authentication is not enabled yet. Give each client an access key, and
@@ -57,18 +60,25 @@ pub struct SecureArguments {
     #[arg(long, conflicts_with_all = ["check", "new_root_key"])]
     prepare: bool,
 
-    /// List the clients and subscriptions that authentication would block, any policies that allow
+    /// List the clients and deliveries that authentication would block, any policies that allow
     /// public access, and the queues and topics that invoke functions
     #[arg(long, conflicts_with = "new_root_key")]
     check: bool,
 
-    /// Create another root access key; if the account already has two, the older key is deleted
+    /// Create another root access key; if the account already has two, ask to delete the older one
     #[arg(long)]
     new_root_key: bool,
 
     /// Account for which to create the root access key
     #[arg(long, requires = "new_root_key", value_name = "ID", default_value = AccountId::DEFAULT)]
     account: String,
+
+    /// Enable authentication without adding policies or roles, although deliveries will stop
+    #[arg(long, conflicts_with_all = ["check", "prepare", "new_root_key"])]
+    no_grant: bool,
+
+    #[command(flatten)]
+    confirm: ConfirmArguments,
 
     #[command(flatten)]
     format: OutputArguments,
@@ -83,6 +93,16 @@ fn secure(arguments: &SecureArguments) -> Result<String, RequestError> {
     let output = arguments.format.output;
     if arguments.check {
         return check(&admin, output);
+    }
+    let should_enable = !arguments.prepare && !arguments.new_root_key;
+    let should_grant = should_enable && offer_grants(arguments, &admin)?;
+    if arguments.new_root_key {
+        let (account, connection) = (&arguments.account, &arguments.connection);
+        arguments.confirm.ask(connection, "yes", || {
+            let report: AccessReport = admin.get("/access", TIMEOUT)?;
+            let ids = report.root_key_ids.get(account).filter(|it| it.len() > 1);
+            Ok(ids.map(|it| format!("delete the root access key {} of account {account}", it[0])))
+        })?;
     }
     let step = match arguments.new_root_key {
         true => AccessStep::NewRootKey {
@@ -103,13 +123,20 @@ fn secure(arguments: &SecureArguments) -> Result<String, RequestError> {
             ))
         })?;
     }
-    let should_enable = !arguments.prepare && !arguments.new_root_key;
+    if should_grant {
+        grant(&admin).map_err(|error| {
+            RequestError::Other(format!(
+                "authentication was not enabled; correct the following and run the command again, \
+                 or add --no-grant to let these deliveries stop: {error}"
+            ))
+        })?;
+    }
     if should_enable {
         admin.post::<RootKeys>("/access", &AccessStep::Enable, TIMEOUT)?;
         // Authentication has been enabled at this point, so don't fail the command if we can't
         // fetch the report.
         let report = admin.get("/access", TIMEOUT);
-        let denied = report.map(|report| render(&report, denied_deliveries));
+        let denied = report.map(|report| denied_deliveries(&report));
         if let Some(text) = denied.ok().filter(|text| !text.is_empty()) {
             complain(format!("squorum: warning: {}", text.trim()));
         }
@@ -120,6 +147,40 @@ fn secure(arguments: &SecureArguments) -> Result<String, RequestError> {
         let _ = print(&comment(if should_enable { ENABLED } else { PREPARED }));
     }
     Ok(String::new())
+}
+
+/// Asks what to do about the deliveries that would stop. Returns `true` if they are to be granted.
+fn offer_grants(arguments: &SecureArguments, admin: &AdminClient) -> Result<bool, RequestError> {
+    if arguments.no_grant && arguments.confirm.yes {
+        return Ok(false);
+    }
+    let it: AccessReport = admin.get("/access", TIMEOUT)?;
+    let total =
+        it.denied_subscriptions.len() + it.denied_schedules.len() + it.denied_mappings.len();
+    if total == 0 || it.authentication == Authentication::Enabled {
+        return Ok(false);
+    }
+    if arguments.format.output == Output::Text {
+        complain(denied_deliveries(&it).trim());
+    }
+    let effect = if arguments.no_grant {
+        "stop"
+    } else {
+        "add policies and roles for"
+    };
+    let paths = count(total, "delivery path");
+    let loss = format!("{effect} the {paths} that `squorum secure --check` lists as denied");
+    (arguments.confirm).ask(&arguments.connection, "yes", || Ok(Some(loss)))?;
+    Ok(!arguments.no_grant)
+}
+
+/// Adds the missing policies and roles, and fails if a delivery is still denied.
+fn grant(admin: &AdminClient) -> Result<(), RequestError> {
+    admin.post::<RootKeys>("/access", &AccessStep::Grant, TIMEOUT)?;
+    match denied_deliveries(&admin.get("/access", TIMEOUT)?).trim_end() {
+        "" => Ok(()),
+        remaining => Err(RequestError::other(remaining)),
+    }
 }
 
 /// Formats the keys as JSON or as a valid AWS credentials file.
@@ -234,44 +295,24 @@ fn public_policies(report: &AccessReport) -> String {
 }
 
 fn denied_deliveries(report: &AccessReport) -> String {
-    denied_subscriptions(report) + &denied_schedules(report)
-}
-
-fn denied_schedules(report: &AccessReport) -> String {
-    if report.denied_schedules.is_empty() {
-        return String::new();
-    }
-    let denied = report.denied_schedules.iter().take(ROWS_MAX);
-    let lines = denied.map(|it| format!("  {}\n    {}\n", it.schedule, it.reason));
-    format!(
-        "\nWhile authentication is enabled, the runs of these schedules fail, as do those of others with the\n\
-         same role and target:\n\
-         {}\
-         Create each role, let it trust scheduler.amazonaws.com, and allow it to send to the target.\n",
-        String::from_iter(lines)
-    )
-}
-
-fn denied_subscriptions(report: &AccessReport) -> String {
-    if report.denied_subscriptions.is_empty() {
-        return String::new();
-    }
-    let mut rows = table::plain(&["TOPIC", "QUEUE", "USED AS"]);
-    for denied in &report.denied_subscriptions {
-        let role = if denied.is_dead_letter_queue {
-            "dead-letter queue"
-        } else {
-            "subscriber"
-        };
-        rows.add_row([denied.topic.as_str(), &denied.queue, role]);
-    }
-    format!(
-        "\nWhile authentication is enabled, Publish succeeds but messages are not delivered to these queues:\n\
-         {}\
-         Give each queue a policy that allows sns.amazonaws.com to call sqs:SendMessage when aws:SourceArn is the\n\
-         topic's ARN. Also check that the policy has no Deny statement that is invalid or that matches the delivery.\n",
-        table::text(&rows)
-    )
+    render(report, |report| {
+        let topics = report.denied_subscriptions.iter().map(|it| {
+            let reason =
+                "The queue's policy does not allow the topic to send, or has a Deny that applies.";
+            format!("  {} to {}\n    {reason}\n", it.topic, it.queue)
+        });
+        let schedules = report.denied_schedules.iter();
+        let schedules =
+            schedules.map(|it| format!("  {} to {}\n    {}\n", it.schedule, it.target, it.reason));
+        let mappings = report.denied_mappings.iter();
+        let mappings =
+            mappings.map(|(uuid, reason)| format!("  the mapping {uuid}\n    {reason}\n"));
+        let text = String::from_iter(topics.chain(schedules).chain(mappings));
+        if text.is_empty() {
+            return text;
+        }
+        format!("\nThese deliveries are denied while authentication is enabled:\n{text}")
+    })
 }
 
 fn triggers(report: &AccessReport) -> String {

@@ -45,9 +45,9 @@ standard JSON escaping, so take care when you print these strings to a terminal.
 There are two ways to authenticate:
 
 - **Signature.** Sign the request with AWS Signature Version 4, using the service name `squorum`. The caller's
-  policies must allow the route's permission. The `/schedules` routes need the same permissions as the
-  Scheduler API. If a route applies to a single queue, the permission is checked against that queue. Otherwise,
-  it is checked against the resource
+  policies must allow the route's permission. If a route applies to a single queue or to schedules, the
+  permission is checked against that resource. The permission on a topic is sufficient for that topic's routes.
+  Otherwise, it is checked against the resource
   `arn:aws:squorum:us-east-1:000000000000:cluster`. `AdministratorAccess` is the only AWS managed policy that
   includes the `squorum:` permissions.
 - **Owner token.** Send the contents of the file `owner-token`, from the node's data directory, in the
@@ -88,7 +88,7 @@ Unless the node runs with `--console off`, the admin port also serves the follow
 | `GET /console/` | Returns the web console. Its files need no credentials. |
 | `POST /aws` | Serves the SQS, SNS, IAM and STS APIs. |
 | `PUT /2015-03-31/event-source-mappings/{id}` | Serves Lambda's `UpdateEventSourceMapping`. |
-| `POST` and `DELETE /schedules/{name}` | Serve the Scheduler's `CreateSchedule` and `DeleteSchedule`. |
+| `/schedules/{name}` | Serves the Scheduler's actions on one schedule. |
 
 The AWS APIs have the same protocols, size limits, errors, permissions and audit events as on the SQS port. Sign
 the request for the AWS service, such as `sqs`. Unlike the SQS port, the admin port rejects `ReceiveMessage` and

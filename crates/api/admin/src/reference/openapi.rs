@@ -152,6 +152,7 @@ fn permission(route: &Route) -> String {
         Rule::Cluster(name) | Rule::Status(name) | Rule::Metrics(name) => format!("`{name}`"),
         Rule::Queues(name) => format!("`{name}` on the cluster or on some queues"),
         Rule::Queue(name) | Rule::Messages(name) => format!("`{name}`{further} on the queue"),
+        Rule::Topics(name) => format!("`{name}` on the cluster or on the topic"),
         Rule::Schedules(name) => format!("`{name}`"),
         Rule::Schedule(name) => format!("`{name}` on the schedule"),
     }

@@ -1,7 +1,7 @@
 //! Handlers for `/access`, which the node's owner uses to create root access keys, enable
 //! authentication, and check which clients would be denied.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -9,6 +9,8 @@ use axum::response::Response;
 use squorum_admin_api::access::{
     AccessReport, AccessStep, Authentication, DeniedRequest, QueueStatement, RootKey, RootKeys,
 };
+use squorum_aws::MappingAuthorizer;
+use squorum_functions::records::{each_mapping, is_granted};
 use squorum_identities::{
     AccessState, AuthSetupError, Identities, enable_authentication, new_root_key, prepare,
 };
@@ -16,16 +18,19 @@ use squorum_management::ManagedNode;
 use squorum_management::QueuesOverview;
 use squorum_management::monitor::Freshness;
 use squorum_policy::Policy;
-use squorum_records::{ChangeError, RecordError};
+use squorum_proto::identity::Root;
+use squorum_records::{ChangeError, RecordError, RecordKey, RecordKind, TypedRecords};
 use squorum_schedules::{GroupArn, groups};
-use squorum_topics::TopicArn;
 use squorum_topics::records::all_topics;
-use squorum_types::AccountId;
+use squorum_topics::{TopicArn, Topics};
 use squorum_types::service::ServiceError;
+use squorum_types::{AccountId, QueueArn, Timestamp};
 
 use super::request::JsonBody;
 use super::response::{json, rejection};
-use super::{functions, schedule_access, topic_access};
+use super::topics::Unavailable;
+use super::{functions, grant, schedule_access, topic_access};
+use crate::running::Running;
 use crate::state::AdminState;
 
 pub(crate) async fn change(
@@ -35,13 +40,14 @@ pub(crate) async fn change(
     let Some(running) = state.running() else {
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
-    match apply_step(&running.node, step).await {
+    match Box::pin(apply_step(&running, step)).await {
         Ok(keys) => json(&RootKeys {
             root_keys: keys.into_iter().map(to_root_key).collect(),
         }),
         Err(AccessChangeError::Account) => {
             rejection(StatusCode::BAD_REQUEST, "the account ID must be 12 digits")
         }
+        Err(AccessChangeError::Grant(error)) => rejection(StatusCode::CONFLICT, &error.to_string()),
         Err(AccessChangeError::Securing(error)) => {
             let status = match &error {
                 AuthSetupError::NotPrepared
@@ -62,6 +68,7 @@ pub(crate) async fn change(
 
 enum AccessChangeError {
     Account,
+    Grant(Unavailable),
     Securing(AuthSetupError),
 }
 
@@ -72,16 +79,21 @@ impl<E: Into<AuthSetupError>> From<E> for AccessChangeError {
 }
 
 async fn apply_step(
-    node: &ManagedNode,
+    running: &Running,
     step: AccessStep,
 ) -> Result<Vec<squorum_identities::RootKey>, AccessChangeError> {
-    let gateway = &**node.gateway();
+    let gateway = &**running.node.gateway();
     // Wait for the local replica to catch up with changes that were made through other nodes.
     gateway.access().await?;
     match step {
         AccessStep::Prepare => {
-            let accounts = accounts(node).await?;
+            let accounts = accounts(&running.node).await?;
             Ok(prepare(gateway, accounts).await?)
+        }
+        AccessStep::Grant => {
+            let granted = async { grant::all(running, &examine(running).await?).await };
+            granted.await.map_err(AccessChangeError::Grant)?;
+            Ok(Vec::new())
         }
         AccessStep::Enable => Ok(enable_authentication(gateway).await.map(|()| Vec::new())?),
         AccessStep::NewRootKey { account } => {
@@ -130,27 +142,17 @@ pub(crate) async fn report(State(state): State<AdminState>) -> Response {
     let Some(running) = state.running() else {
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
-    let gateway = running.node.gateway();
-    let (access, overview) = match (
-        gateway.access().await,
-        running.node.monitor.queues(Freshness::Current).await,
-    ) {
-        (Ok(access), Ok(overview)) => (access, overview),
-        (Err(error), _) => return rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
-        (_, Err(error)) => return rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
-    };
-    let topics = match topic_access::examine(&running, access.revision).await {
-        Ok(topics) => topics,
-        Err(error) => return rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
-    };
-    let triggers = match functions::triggers(&**gateway).await {
-        Ok(triggers) => triggers,
-        Err(error) => return rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
-    };
-    let denied_schedules = match schedule_access::examine(&running).await {
-        Ok(denied) => denied,
-        Err(error) => return rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
-    };
+    match Box::pin(examine(&running)).await {
+        Ok(report) => json(&report),
+        Err(error) => rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
+    }
+}
+
+async fn examine(running: &Running) -> Result<AccessReport, Unavailable> {
+    let gateway = &**running.node.gateway();
+    let access = gateway.access().await?;
+    let overview = running.node.monitor.queues(Freshness::Current).await?;
+    let topics = topic_access::examine(running, access.revision).await?;
     let (denials, unreachable) = running.node.inspector.denials().await;
     let denials = denials.into_iter().map(|denial| DeniedRequest {
         access_key_id: denial.access_key_id,
@@ -161,17 +163,47 @@ pub(crate) async fn report(State(state): State<AdminState>) -> Response {
         count: denial.count,
         last_at_ms: denial.last_at.0,
     });
-    json(&AccessReport {
+    let key = |account: &str| RecordKey::new(RecordKind::Root, &[account.as_bytes()]);
+    let roots = gateway.iterate(key(""), |it: &Root| key(&it.account));
+    let ids = |it: Root| {
+        (
+            it.account,
+            it.access_keys.into_iter().map(|it| it.id).collect(),
+        )
+    };
+    let root_key_ids = roots.map(|it| it.map(ids)).collect::<Result<_, _>>()?;
+    Ok(AccessReport {
         authentication: authentication(access.state),
         denials: denials.collect(),
         public_policies: statements(&overview, Policy::public_statements),
         conditional_policies: statements(&overview, Policy::conditionally_public_statements),
         public_topic_policies: topics.public_policies,
         denied_subscriptions: topics.denied_subscriptions,
-        denied_schedules,
-        triggers,
+        denied_schedules: schedule_access::examine(running).await?,
+        denied_mappings: denied_mappings(running, access.revision).await?,
+        triggers: functions::triggers(gateway).await?,
+        root_key_ids,
         unreachable_nodes: unreachable.iter().map(ToString::to_string).collect(),
     })
+}
+
+async fn denied_mappings(
+    running: &Running,
+    revision: u64,
+) -> Result<BTreeMap<String, String>, Unavailable> {
+    let (gateway, pipeline) = (&**running.node.gateway(), &running.pipeline);
+    let (authorizer, mut denied) = (MappingAuthorizer::default(), BTreeMap::new());
+    for mapping in each_mapping(gateway) {
+        let it = mapping?;
+        if let Some(arn) = QueueArn::parse(&it.queue_arn).filter(|_| it.is_enabled)
+            && let Ok(queue) = gateway.recipient(&arn).await
+        {
+            let is_granted = is_granted(&it, &queue, Timestamp(0));
+            let denial = authorizer.denial(pipeline, gateway, revision, &it, &queue, is_granted)?;
+            denied.extend(denial.map(|reason| (it.uuid, reason)));
+        }
+    }
+    Ok(denied)
 }
 
 /// Collects policy statements from all queues. The `select` function chooses the statements to

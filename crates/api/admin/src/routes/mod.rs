@@ -6,6 +6,7 @@ mod cluster_keys;
 mod deliveries;
 pub(crate) mod description;
 mod functions;
+mod grant;
 mod health;
 mod history;
 mod keys;

@@ -1,6 +1,6 @@
 //! Types for declaring a route and its access rule.
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 use std::pin::Pin;
 use std::sync::Arc;
 
@@ -46,6 +46,8 @@ pub(crate) enum Rule {
     Queue(&'static str),
     /// Like `Queue`, but used for a route that returns the contents of messages or acts on them.
     Messages(&'static str),
+    /// Like `Cluster`, but a caller who has the permission only for some topics sees those topics.
+    Topics(&'static str),
     /// The caller must have the given permission for the schedules of an account in a region.
     Schedules(&'static str),
     /// The caller must have the given permission for the schedule that is named in the path.
@@ -62,7 +64,7 @@ pub(crate) struct Target {
     pub(crate) name: String,
     /// The decoded `{group}` path segment, or empty if the path has none.
     pub(crate) group: String,
-    /// The account and the region of a request for schedules, or `None` if either is invalid.
+    /// The account and the region of a request for schedules or topics, or `None` if either is invalid.
     pub(crate) scope: Option<(AccountId, Region)>,
     /// The identity that signed the request. It is only set for [`Rule::Session`].
     pub(crate) caller: Option<SessionCaller>,
@@ -71,6 +73,8 @@ pub(crate) struct Target {
     pub(crate) queue: Option<Arc<QueueInfo>>,
     /// The only queues that the caller may see, if the route lists queues and it may not see them all.
     pub(crate) visible_queues: Option<HashSet<QueueId>>,
+    /// The same for the ARNs of topics.
+    pub(crate) visible_topics: Option<BTreeSet<String>>,
 }
 
 /// A response extension that the audit log records instead of the response's body.
@@ -209,7 +213,7 @@ impl Route {
             Messages(_) if self.is_read_only => (Signature::Required, Category::Peek),
             Status(_) | Metrics(_) => (Signature::Required, Category::Monitoring),
             // The response contains the schedule's input, so it is audited like `GetSchedule`.
-            Schedule(_) => (Signature::Required, Category::Read),
+            Schedule(_) if self.is_read_only => (Signature::Required, Category::Read),
             _ if self.is_read_only => (Signature::Required, Category::Report),
             _ => (Signature::RequiredOncePrepared, Category::Write),
         };
@@ -224,7 +228,7 @@ impl Route {
                 Cluster(it) | Status(it) | Metrics(it) | Queue(it) | Messages(it) => {
                     Permission::Policy(it)
                 }
-                Schedules(it) | Schedule(it) => Permission::Policy(it),
+                Schedules(it) | Schedule(it) | Rule::Topics(it) => Permission::Policy(it),
             },
             signature,
             category,

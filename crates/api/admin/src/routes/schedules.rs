@@ -1,4 +1,4 @@
-//! Handlers for `GET /schedules` and `GET /schedules/{group}/{name}`.
+//! Handlers for the routes under `/schedules`.
 
 use axum::Extension;
 use axum::extract::{Query, State};
@@ -7,15 +7,19 @@ use axum::response::Response;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use squorum_admin_api::schedules::{
-    LastRun, PAGE_LENGTH_MAX, PendingRetry, RunCounts, RunFailure, RunOutcome, ScheduleDetails,
-    ScheduleList, ScheduleState, ScheduleSummary, ScheduledTime,
+    LastRun, PAGE_LENGTH_MAX, PendingRetry, RoleCheck, RunCounts, RunFailure, RunOutcome,
+    ScheduleDetails, ScheduleList, ScheduleState, ScheduleSummary, ScheduledTime,
 };
+use squorum_identities::{AccessState, Identities};
 use squorum_proto::schedule::{self as stored, Schedule, Summary};
-use squorum_schedules::{GroupArn, ScheduleArn, ScheduleError, format_utc, lifecycle, schedules};
+use squorum_schedules::{
+    GroupArn, RunError, ScheduleArn, ScheduleError, format_utc, lifecycle, schedules,
+};
 use squorum_types::service::{Authorized, ServiceError};
 
-use super::Target;
+use super::request::JsonBody;
 use super::response::{json, rejection};
+use super::{Target, schedule_access};
 use crate::state::AdminState;
 
 const LIMIT_DEFAULT: usize = 100;
@@ -88,6 +92,46 @@ pub(crate) async fn show(
     let schedule = schedules::get(&**running.node.gateway(), &arn).await;
     let schedule = schedule.map_err(|error| failure(&error))?;
     Ok(json(&details(&arn, schedule)))
+}
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct CheckParameters {
+    role: String,
+    target: String,
+}
+
+pub(crate) async fn check(
+    State(state): State<AdminState>,
+    Extension(target): Extension<Authorized<Target>>,
+    Query(it): Query<CheckParameters>,
+) -> Result<Response, Response> {
+    let arn = target.schedule();
+    let arn = arn.ok_or_else(|| rejection(StatusCode::BAD_REQUEST, INVALID_NAME))?;
+    let running = state.running().ok_or_else(|| starting(&state))?;
+    let access = running.node.gateway().access().await;
+    let is_enforced = access.map_err(|it| failure(&it.into()))?.state == AccessState::Closed;
+    let denial = schedule_access::denial(&running, &arn, &it.role, &it.target, None).await;
+    let denial = denial.filter(|_| is_enforced);
+    Ok(json(&RoleCheck { denial }))
+}
+
+pub(crate) async fn run(
+    State(state): State<AdminState>,
+    Extension(target): Extension<Authorized<Target>>,
+    _: Query<ShowParameters>,
+    _: JsonBody<IgnoredAny>,
+) -> Result<Response, Response> {
+    let arn = target.schedule();
+    let arn = arn.ok_or_else(|| rejection(StatusCode::BAD_REQUEST, INVALID_NAME))?;
+    let running = state.running().ok_or_else(|| starting(&state))?;
+    let run = schedules::run_now(&**running.node.gateway(), &*running.schedule_targets, &arn);
+    let reason = match Box::pin(run).await.map_err(|error| failure(&error))? {
+        Ok(schedule) => return Ok(json(&summary(&arn, lifecycle::summary(&schedule)))),
+        Err(RunError::Permanent(it) | RunError::Temporary(it)) => it.message,
+        Err(RunError::Postponed(reason)) => reason,
+    };
+    let reason = format!("the run failed, and nothing was sent: {reason}");
+    Err(rejection(StatusCode::CONFLICT, &reason))
 }
 
 impl Target {

@@ -20,7 +20,7 @@ use squorum_admin_api::recovery::{RecoveryRequest, ShardRecoveryPlan};
 use squorum_admin_api::restore::{
     GroupProgress, RestoreFinished, RestoreNumber, RestoreStatus, RestoreStep,
 };
-use squorum_admin_api::schedules::{ScheduleDetails, ScheduleList};
+use squorum_admin_api::schedules::{RoleCheck, ScheduleDetails, ScheduleList, ScheduleSummary};
 use squorum_admin_api::scrub::{ScrubOverview, ScrubStarted, ScrubStep};
 use squorum_admin_api::session::Session as SessionReport;
 use squorum_admin_api::status::StatusReport;
@@ -35,6 +35,7 @@ use super::description::Parameter;
 use super::description::ParameterKind::{Boolean, Family, Integer, List, Text};
 use super::route::Rule::{
     Cluster, Messages, Metrics, Owner, Public, Queue, Queues, Schedule, Schedules, Session, Status,
+    Topics,
 };
 use super::route::{CallHandler, Route};
 use super::{
@@ -98,7 +99,8 @@ fn monitoring() -> Vec<Route> {
             .summary("Checks that the process is running.")
             .details("The response always has status 200 and the body `live`, even while the node \
                 is starting. The liveness and readiness checks accept plain HTTP even if the node \
-                requires TLS for other requests.")
+                requires TLS for other requests. Once the node has started, the header \
+                `x-squorum-node` identifies its cluster and its ports for the command line.")
             .response_types(&["text/plain"]),
         Route::get("/health/ready", Public, health::ready)
             .hosts(Hosts::Any)
@@ -267,7 +269,7 @@ fn grouping() -> Vec<Route> {
             .hosts(Hosts::AnyUnlessLoopback)
             .summary("Groups the visible messages of a dead-letter queue by cause.")
             .details("Messages form a group if they have the same source, the same kind of cause and \
-                the same error text, apart from stack frames and the words that contain a digit. A page \
+                the same pattern, which is the error without its stack frames and data. A page \
                 ends at the time limit or after 200 groups, so keep requesting pages until \
                 `next_token` is null. The request is authorized and audited like a peek.")
             .parameters(QUEUE)
@@ -355,7 +357,7 @@ fn message_actions() -> Vec<Route> {
 #[rustfmt::skip]
 fn topics() -> Vec<Route> {
     vec![
-        Route::get("/topics", Cluster(GET_STATUS), topics::list)
+        Route::get("/topics", Topics(GET_STATUS), topics::list)
             .hosts(Hosts::Any)
             .summary("Lists topics with their subscription counts.")
             .parameters(&[
@@ -363,12 +365,12 @@ fn topics() -> Vec<Route> {
                     the previous response."),
             ])
             .response::<TopicList>(),
-        Route::get("/topics/{account}/{name}", Cluster(GET_STATUS), topics::show)
+        Route::get("/topics/{account}/{name}", Topics(GET_STATUS), topics::show)
             .hosts(Hosts::Any)
             .summary("Returns a topic's subscriptions and their delivery problems.")
             .parameters(TOPIC)
             .response::<TopicDetails>(),
-        Route::get("/topics/{account}/{name}/history", Cluster(GET_STATUS), history::of_topic)
+        Route::get("/topics/{account}/{name}/history", Topics(GET_STATUS), history::of_topic)
             .summary("Returns the last hour of a topic.")
             .details("Each node keeps the counts of its own work in memory, for up to 500 topics. \
                 The counts of a node are missing while it does not respond, and after it restarts.")
@@ -385,7 +387,7 @@ fn topics() -> Vec<Route> {
                 responding node. The counts of a trigger start at zero when another node takes \
                 over, but a series of failures continues. `squorum function list` uses this route.")
             .response::<FunctionList>(),
-        Route::post("/topics/{account}/{name}/match", Cluster(GET_STATUS), topic_match::test)
+        Route::post("/topics/{account}/{name}/match", Topics(GET_STATUS), topic_match::test)
             .read_only()
             .summary("Lists the subscriptions that would receive a message.")
             .details("The message is tested against each subscription's filter policy, and is not \
@@ -403,6 +405,12 @@ fn topics() -> Vec<Route> {
 fn schedules() -> Vec<Route> {
     const OWNER: Parameter = Text.named("account", "The 12-digit account ID. Defaults to the \
         caller's account.");
+    const SCHEDULE: &[Parameter] = &[
+        Text.named("{group}", "The name of the schedule's group."),
+        Text.named("{name}", "The name of the schedule."),
+        OWNER,
+        REGION,
+    ];
     vec![
         Route::get("/schedules", Schedules("scheduler:ListSchedules"), schedules::list)
             .summary("Lists schedules with their next run and their last outcome.")
@@ -421,13 +429,22 @@ fn schedules() -> Vec<Route> {
             .summary("Returns a schedule's definition, its next runs and its last failure.")
             .details("The response contains the schedule's input, so the audit log records every \
                 request. Conditions on resource tags refer to the tags of the group.")
-            .parameters(&[
-                Text.named("{group}", "The name of the schedule's group."),
-                Text.named("{name}", "The name of the schedule."),
-                OWNER,
-                REGION,
-            ])
+            .parameters(SCHEDULE)
             .response::<ScheduleDetails>(),
+        Route::get("/schedules/{group}/{name}/check", Schedule("scheduler:CreateSchedule"), schedules::check)
+            .summary("Checks that a role would let a schedule, which need not exist, send to a target.")
+            .parameters(SCHEDULE)
+            .parameters(&[
+                Text.named("role", "The ARN of the role.").required(),
+                Text.named("target", "The ARN of the queue or topic.").required(),
+            ])
+            .response::<RoleCheck>(),
+        Route::post("/schedules/{group}/{name}/run", Schedule("squorum:RunSchedule"), schedules::run)
+            .summary("Runs a schedule now, in addition to its scheduled runs.")
+            .details("The body is `{}`. Status 200 means that the message has been enqueued, and 409 \
+                that the run failed and nothing was sent. After status 503, the outcome is unknown.")
+            .parameters(SCHEDULE)
+            .response::<ScheduleSummary>(),
     ]
 }
 
@@ -478,7 +495,7 @@ fn security() -> Vec<Route> {
                 affect.")
             .response::<AccessReport>(),
         Route::post("/access", Owner, access::change)
-            .summary("Creates root access keys or enables authentication.")
+            .summary("Creates root access keys, grants deliveries or enables authentication.")
             .request::<AccessStep>()
             .response::<RootKeys>(),
         Route::get("/session", Session, session::show)

@@ -40,7 +40,8 @@ pub(super) async fn examine(
                 .public_policies
                 .push(TopicStatement { topic, statement });
         }
-        for subscription in records::subscriptions_of(gateway, &arn)? {
+        let subscriptions = records::subscriptions_of(gateway, &arn)?;
+        for subscription in subscriptions.iter().filter(|it| !records::is_pending(it)) {
             let queues = [
                 (&subscription.endpoint, false),
                 (&subscription.dead_letter_queue, true),

@@ -60,9 +60,10 @@ impl ShowParameters {
 
 pub(crate) async fn list(
     State(state): State<AdminState>,
+    Extension(target): Extension<Authorized<Target>>,
     Query(parameters): Query<ListParameters>,
 ) -> Response {
-    match page(&state, parameters.after.as_deref()).await {
+    match page(&state, &target, parameters.after.as_deref()).await {
         Ok(page) => json(&page),
         Err(error) => rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
     }
@@ -89,18 +90,25 @@ pub(super) async fn synchronized_node(state: &AdminState) -> Result<Running, Una
     Ok(running)
 }
 
-async fn page(state: &AdminState, after: Option<&str>) -> Result<TopicList, Unavailable> {
+async fn page(
+    state: &AdminState,
+    target: &Target,
+    after: Option<&str>,
+) -> Result<TopicList, Unavailable> {
     let running = synchronized_node(state).await?;
-    let (all, after) = (records::topic(""), after.map(records::topic));
-    let found = running
-        .node
-        .gateway()
-        .list::<Topic>(&all, after.as_ref(), PAGE_LENGTH)?;
+    let found: Vec<String> = if let Some(visible) = &target.visible_topics {
+        let later = visible.iter().filter(|it| Some(it.as_str()) > after);
+        later.take(PAGE_LENGTH).cloned().collect()
+    } else {
+        let (all, after) = (records::topic(""), after.map(records::topic));
+        let page = (running.node.gateway()).list::<Topic>(&all, after.as_ref(), PAGE_LENGTH)?;
+        page.into_iter().map(|it| it.value.arn).collect()
+    };
     let deliveries = deliveries(&running, "arn:").await?;
     let drops = running.node.monitor.drops().await;
     let outcomes = running.node.monitor.outcomes_last_minute().await;
     let mut topics = Vec::new();
-    for arn in found.iter().filter_map(|it| TopicArn::parse(&it.value.arn)) {
+    for arn in found.iter().filter_map(|it| TopicArn::parse(it)) {
         let subscriptions = subscriptions(&running, &arn, &deliveries).await?;
         let prefix = format!("{arn}:");
         let drops = drops
@@ -114,9 +122,7 @@ async fn page(state: &AdminState, after: Option<&str>) -> Result<TopicList, Unav
             failing_subscriptions: subscriptions.iter().filter_map(|it| it.problem).count(),
         });
     }
-    let next = found
-        .get(PAGE_LENGTH - 1)
-        .map(|last| last.value.arn.clone());
+    let next = found.get(PAGE_LENGTH - 1).cloned();
     Ok(TopicList { topics, next })
 }
 

@@ -185,6 +185,18 @@ pub fn finish(
     Some(schedule)
 }
 
+/// Records a run that a user has requested. The pending run is not affected.
+pub fn record_extra_run(mut schedule: Schedule, now: Timestamp) -> Schedule {
+    schedule.counts.get_or_insert_default().enqueued += 1;
+    schedule.last = Some(LastRun {
+        scheduled_at_ms: now.0,
+        ended_at_ms: now.0,
+        outcome: RunOutcome::Enqueued.into(),
+        failure: None,
+    });
+    schedule
+}
+
 /// Returns the tombstone that replaces a schedule which ends at `now`, if it needs one. Without it, a
 /// late retry of the creating request would create the schedule again.
 fn tombstone(name: &str, ended: &Summary, now: Timestamp) -> Option<Schedule> {

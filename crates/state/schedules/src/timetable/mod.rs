@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use self::expression::Expression;
 use self::zone::Zone;
-pub use self::zone::format_utc;
+pub use self::zone::{format_utc, parse_instant};
 
 /// Maximum number of due runs that a recurring schedule makes up.
 const MAX_MADE_UP_RUNS: u64 = 1_440;

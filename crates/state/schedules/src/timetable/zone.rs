@@ -97,6 +97,11 @@ pub fn format_utc(at_ms: u64) -> String {
     format!("{:.0}Z", to_datetime(to_seconds(at_ms)))
 }
 
+/// Parses an ISO 8601 time with an offset into milliseconds since the Unix epoch, in whole seconds.
+pub fn parse_instant(text: &str) -> Option<u64> {
+    u64::try_from(text.parse::<Timestamp>().ok()?.as_second() * 1_000).ok()
+}
+
 pub(super) fn to_datetime(local_s: i64) -> DateTime {
     EPOCH.saturating_add(SignedDuration::from_secs(local_s))
 }

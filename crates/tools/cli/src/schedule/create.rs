@@ -5,14 +5,14 @@ use std::ffi::OsString;
 use clap::{ArgGroup, Args};
 use hyper::Method;
 use serde_json::{Value, json};
-use squorum_admin_api::session::AuthenticationMode;
 use squorum_client::RequestError;
-use squorum_client::aws::{Service, client_token};
-use squorum_client::output::{Output, complain};
+use squorum_client::aws::client_token;
+use squorum_client::output::Output;
 use squorum_client::reference::{DEFAULT_SCHEDULE_ROLE, Kind, Reference};
 use squorum_types::duration::{parse_seconds, seconds_within};
 
 use super::NameArguments;
+use super::control::{ROLE_ADVICE, check_target};
 use super::timing::{TimingArguments, upcoming};
 use crate::connection::Connection;
 use crate::input::text_or_stdin;
@@ -45,7 +45,7 @@ pub(super) struct CreateArguments {
     #[arg(long, value_name = "TOPIC")]
     topic: Option<String>,
 
-    /// Body of each message, or - for standard input [default: {}]
+    /// Body of each message, file://PATH, or - for standard input [default: {}]
     #[arg(long, value_name = "TEXT")]
     input: Option<OsString>,
 
@@ -53,9 +53,9 @@ pub(super) struct CreateArguments {
     #[arg(long, value_name = "ID", conflicts_with = "topic")]
     message_group_id: Option<String>,
 
-    /// Name or ARN of the role as which each run is authorized. Required if authentication is enabled
-    #[arg(long, value_name = "ROLE")]
-    role: Option<String>,
+    /// Name or ARN of the role as which each run is authorized if authentication is enabled
+    #[arg(long, value_name = "ROLE", default_value = DEFAULT_SCHEDULE_ROLE)]
+    role: String,
 
     /// Standard queue that receives the runs that fail
     #[arg(long, value_name = "QUEUE")]
@@ -106,6 +106,7 @@ pub(super) fn run(
         "Target": arguments.target(connection, &schedule)?,
     });
     remove_nulls(&mut input);
+    check_target(connection, &arn, &input["Target"])?;
     // The time is computed here, because the schedule may have run and deleted itself by the time
     // that it could be read.
     let first_ms = timetable.first(now().0).map(|it| it.at_ms);
@@ -114,7 +115,6 @@ pub(super) fn run(
         client.scheduler(Method::POST, &path, &input).await
     });
     created.map_err(|error| explain(error, &schedule, arn.group.name()))?;
-    arguments.warn_of_missing_queues(connection, &schedule);
     let local = first_ms.map(|at_ms| timetable.format_local(at_ms));
     let result = json!({"ScheduleArn": arn.to_string(), "NextRun": local});
     let next = (local.zip(first_ms)).map_or("none".to_owned(), |(local, ms)| upcoming(&local, ms));
@@ -124,23 +124,6 @@ pub(super) fn run(
 }
 
 impl CreateArguments {
-    /// A queue may be created after its schedule, but a missing one is more often a misspelled name.
-    fn warn_of_missing_queues(&self, connection: &Connection, schedule: &Resource) {
-        let names = self.queue.iter().chain(&self.dead_letter_queue);
-        for queue in names.filter_map(|it| schedule.neighbor(connection, it).ok()) {
-            let input = json!({"QueueName": queue.name});
-            let is_missing = connection.call(&queue, "GetQueueUrl", async |client| {
-                let found = client.sqs::<Value>("GetQueueUrl", &input).await;
-                Ok(found.is_err_and(|error| error.is_not_found()))
-            });
-            if is_missing.unwrap_or(false) {
-                complain(format!(
-                    "squorum: warning: the queue {queue} does not exist yet"
-                ));
-            }
-        }
-    }
-
     /// Returns the `Target` parameter. Bare names are in the account and region of the schedule.
     fn target(&self, connection: &Connection, schedule: &Resource) -> Result<Value, RequestError> {
         let target = match &self.queue {
@@ -165,9 +148,10 @@ impl CreateArguments {
         let dead = dead
             .map(|it| schedule.neighbor(connection, it))
             .transpose()?;
+        let (partition, account) = (schedule.region.partition(), &schedule.account);
         let mut parameter = json!({
             "Arn": target.arn(),
-            "RoleArn": self.role_arn(connection, schedule)?,
+            "RoleArn": if self.role.starts_with("arn:") { self.role.clone() } else { format!("arn:{partition}:iam::{account}:role/{}", self.role) },
             "Input": self.input.as_deref().map(text_or_stdin).transpose()?,
             "SqsParameters": self.message_group_id.as_ref().map(|id| json!({"MessageGroupId": id})),
             "DeadLetterConfig": dead.map(|it| json!({"Arn": it.arn()})),
@@ -176,41 +160,6 @@ impl CreateArguments {
         remove_nulls(&mut parameter);
         Ok(parameter)
     }
-
-    fn role_arn(
-        &self,
-        connection: &Connection,
-        schedule: &Resource,
-    ) -> Result<String, RequestError> {
-        let name = match self.role.as_deref() {
-            Some(arn) if arn.starts_with("arn:") => return Ok(arn.to_owned()),
-            Some(name) => name,
-            None if needs_role(connection, schedule)? => {
-                return Err(RequestError::other(
-                    "the cluster uses authentication, so a schedule needs a role; add --role with \
-                     a role that trusts scheduler.amazonaws.com and may send to the target",
-                ));
-            }
-            None => DEFAULT_SCHEDULE_ROLE,
-        };
-        let (partition, account) = (schedule.region.partition(), &schedule.account);
-        Ok(format!("arn:{partition}:iam::{account}:role/{name}"))
-    }
-}
-
-fn needs_role(connection: &Connection, schedule: &Resource) -> Result<bool, RequestError> {
-    if connection.uses_admin_port() {
-        return Ok(connection.admin()?.session()?.authentication == AuthenticationMode::Enabled);
-    }
-    // The SQS port does not report the mode, but its IAM API is unavailable without root keys.
-    let parameters = [("RoleName", DEFAULT_SCHEDULE_ROLE)];
-    connection.call(schedule, "GetRole", async |client| {
-        match client.query(Service::Iam, "GetRole", &parameters).await {
-            Err(error) if error.lacks_root_keys() => Ok(false),
-            Err(error) if !error.is_not_found() && !error.has_code("AccessDenied") => Err(error),
-            _ => Ok(true),
-        }
-    })
 }
 
 fn explain(error: RequestError, schedule: &Resource, group: &str) -> RequestError {
@@ -220,6 +169,8 @@ fn explain(error: RequestError, schedule: &Resource, group: &str) -> RequestErro
         )
     } else if error.has_code("ConflictException") && error.mentions("already exists") {
         format!("to replace it, first run `squorum schedule delete {schedule}`")
+    } else if error.mentions("execution role") {
+        ROLE_ADVICE.to_owned()
     } else {
         String::new()
     };

@@ -9,10 +9,10 @@ use squorum_client::output::{Output, count, render};
 use squorum_client::reference::{Kind, Reference};
 use squorum_client::transport::{TIMEOUT, percent_encode};
 use squorum_client::{RequestError, table};
-use squorum_schedules::{Timetable, format_utc};
+use squorum_schedules::{ScheduleArn, Timetable, format_utc};
 
 use super::timing::upcoming;
-use super::{NameArguments, short_name};
+use super::{NameArguments, admin_path, short_name};
 use crate::queue::duration;
 use crate::reference::{ScopeArguments, complete};
 use crate::resource::{Resource, defaults};
@@ -140,16 +140,23 @@ pub(super) fn show(
     output: Output,
 ) -> Result<String, RequestError> {
     let (arn, schedule) = arguments.resolve(defaults::account(admin)?)?;
-    let (group, name) = (arn.group.name(), arn.name());
-    let (account, region) = (&schedule.account, &schedule.region);
-    let path = format!("/schedules/{group}/{name}?account={account}&region={region}");
-    let details: ScheduleDetails = admin.get(&path, TIMEOUT).map_err(|error| match error {
-        RequestError::Rejected { status: 404, .. } => schedule.missing(None),
-        error => admin.explain_older_node(error),
-    })?;
+    let details = fetch(admin, &arn, &schedule)?;
     output.choose(&details, || {
         render(&details, |it| format!("{}\n{}", definition(it), runs(it)))
     })
+}
+
+pub(super) fn fetch(
+    admin: &AdminClient,
+    arn: &ScheduleArn,
+    schedule: &Resource,
+) -> Result<ScheduleDetails, RequestError> {
+    admin
+        .get(&admin_path(arn, ""), TIMEOUT)
+        .map_err(|error| match error {
+            RequestError::Rejected { status: 404, .. } => schedule.missing(None),
+            error => admin.explain_older_node(error),
+        })
 }
 
 fn definition(it: &ScheduleDetails) -> String {

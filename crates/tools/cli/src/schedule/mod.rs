@@ -1,5 +1,6 @@
 //! `squorum schedule`: manages schedules and explains what happened to their runs.
 
+mod control;
 mod create;
 mod inspect;
 mod timing;
@@ -7,12 +8,9 @@ mod timing;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use hyper::Method;
-use serde_json::{Value, json};
 use squorum_client::RequestError;
-use squorum_client::aws::client_token;
 use squorum_client::confirm::ConfirmArguments;
-use squorum_client::output::{Output, OutputArguments, print_result};
+use squorum_client::output::{OutputArguments, print_result};
 use squorum_client::reference::{Kind, Reference};
 use squorum_schedules::{DEFAULT_GROUP, GroupArn, ScheduleArn};
 use squorum_types::AccountId;
@@ -45,11 +43,19 @@ enum ScheduleCommand {
     /// The command fails if the schedule already exists. To change a recurring schedule, declare it
     /// in a resources file and run `squorum apply`.
     Create(Box<create::CreateArguments>),
+    /// Send a schedule's message now, as its role and in addition to its scheduled runs
+    Run(NameArguments),
+    /// Stop the runs of a schedule until it is enabled again
+    ///
+    /// Without --yes, the command asks first if it would cancel a run that is due.
+    Disable(ConfirmedArguments),
+    /// Resume the runs of a schedule, after checking its target and its role
+    Enable(NameArguments),
     /// Delete a schedule
     ///
     /// No further run starts after the command has succeeded. Without --yes, the command asks for
-    /// the name of the schedule.
-    Delete(DeleteArguments),
+    /// the name of the schedule, unless the schedule has completed.
+    Delete(ConfirmedArguments),
 }
 
 #[derive(Debug, Args)]
@@ -66,7 +72,7 @@ struct NameArguments {
 }
 
 #[derive(Debug, Args)]
-struct DeleteArguments {
+struct ConfirmedArguments {
     #[command(flatten)]
     name: NameArguments,
 
@@ -84,7 +90,12 @@ fn execute(arguments: &ScheduleArguments) -> Result<String, RequestError> {
         ScheduleCommand::List(arguments) => inspect::list(connection.admin()?, arguments, output),
         ScheduleCommand::Show(arguments) => inspect::show(connection.admin()?, arguments, output),
         ScheduleCommand::Create(arguments) => create::run(connection, arguments, output),
-        ScheduleCommand::Delete(arguments) => delete(connection, arguments, output),
+        ScheduleCommand::Run(arguments) => control::run(connection, arguments, output),
+        ScheduleCommand::Disable(it) => {
+            control::switch(connection, &it.name, Some(&it.confirm), output)
+        }
+        ScheduleCommand::Enable(arguments) => control::switch(connection, arguments, None, output),
+        ScheduleCommand::Delete(arguments) => control::delete(connection, arguments, output),
     }
 }
 
@@ -128,25 +139,9 @@ fn short_name(group: &str, name: &str) -> String {
     }
 }
 
-fn delete(
-    connection: &Connection,
-    arguments: &DeleteArguments,
-    output: Output,
-) -> Result<String, RequestError> {
-    let (arn, schedule) = arguments.name.resolve(connection.own_account()?)?;
-    let effect = || Ok(Some(format!("delete the schedule {schedule}")));
-    arguments
-        .confirm
-        .ask(&connection.flags, &schedule.name, effect)?;
-    let (name, group, token) = (arn.name(), arn.group.name(), client_token());
-    let path = format!("/schedules/{name}?groupName={group}&clientToken={token}");
-    let deleted = connection.call(&schedule, "DeleteSchedule", async |client| {
-        client.scheduler(Method::DELETE, &path, &Value::Null).await
-    });
-    deleted.map_err(|error| match error.has_code("ResourceNotFoundException") {
-        true => schedule.missing(None),
-        false => error,
-    })?;
-    let result = json!({"ScheduleArn": arn.to_string()});
-    output.choose(&result, || format!("Deleted the schedule {schedule}."))
+/// Returns the path and the query of an admin API route. `suffix` follows the schedule's name.
+fn admin_path(arn: &ScheduleArn, suffix: &str) -> String {
+    let (group, name) = (arn.group.name(), arn.name());
+    let (account, region) = (&arn.group.account, &arn.group.region);
+    format!("/schedules/{group}/{name}{suffix}?account={account}&region={region}")
 }

@@ -3,10 +3,8 @@
 use clap::{ArgGroup, Args};
 use squorum_client::RequestError;
 use squorum_client::output::count;
-use squorum_schedules::{Timetable, TimetableError, format_utc};
+use squorum_schedules::{Timetable, TimetableError, format_utc, parse_instant};
 use squorum_types::duration::parse_seconds;
-use time::OffsetDateTime;
-use time::format_description::well_known::Rfc3339;
 
 use crate::queue::{duration, now};
 
@@ -93,9 +91,7 @@ pub(super) fn upcoming(local: &str, at_ms: u64) -> String {
 }
 
 fn parse_time(text: &str) -> Result<u64, &'static str> {
-    let time = OffsetDateTime::parse(text, &Rfc3339).ok();
-    let at_ms = time.and_then(|it| u64::try_from(it.unix_timestamp() * 1_000).ok());
-    at_ms.ok_or("must be a time with an offset, such as 2027-01-31T18:00:00Z")
+    parse_instant(text).ok_or("must be a time with an offset, such as 2027-01-31T18:00:00Z")
 }
 
 fn rate_expression(text: &str) -> Result<String, &'static str> {

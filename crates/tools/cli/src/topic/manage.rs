@@ -4,12 +4,16 @@ use std::collections::BTreeMap;
 
 use clap::Args;
 use serde_json::json;
+use squorum_admin_api::topics::{SubscriptionDetails, TopicDetails};
 use squorum_client::RequestError;
 use squorum_client::confirm::ConfirmArguments;
 use squorum_client::output::{Output, count};
+use squorum_client::reference::Kind;
+use squorum_client::transport::TIMEOUT;
 
 use crate::connection::Connection;
 use crate::input::parse_pair;
+use crate::queue::attributes::document;
 use crate::reference::TopicNameArguments;
 use crate::resource::Resource;
 
@@ -74,6 +78,47 @@ fn subscriptions(connection: &Connection, topic: &Resource) -> Result<usize, Req
         .sum())
 }
 
+impl Resource {
+    /// Fails if this queue or topic does not exist. A user who may not read it cannot tell.
+    pub(crate) fn require(&self, connection: &Connection) -> Result<(), RequestError> {
+        let found = match self.kind {
+            Kind::Topic => subscriptions(connection, self).map(drop),
+            _ => document(connection, self, "Policy").map(drop),
+        };
+        found.or_else(|error| {
+            if error.is_denied() {
+                Ok(())
+            } else {
+                Err(error)
+            }
+        })
+    }
+}
+
+/// Returns the subscriptions whose ARNs start with `prefix`, if the admin API shows them to the user.
+pub(super) fn details(
+    connection: &Connection,
+    topic: &Resource,
+    prefix: &str,
+) -> Option<Vec<SubscriptionDetails>> {
+    let admin = connection.admin().ok()?;
+    let mut found: TopicDetails = admin.get(&topic.path(""), TIMEOUT).ok()?;
+    found.subscriptions.retain(|it| it.arn.starts_with(prefix));
+    Some(found.subscriptions)
+}
+
+/// Describes the messages that wait for the URLs and functions of those subscriptions, if any do.
+pub(super) fn backlog(connection: &Connection, topic: &Resource, prefix: &str) -> Option<String> {
+    let Some(found) = details(connection, topic, prefix) else {
+        return Some("any undelivered messages, which cannot be counted".to_owned());
+    };
+    let total: u64 = found
+        .into_iter()
+        .filter_map(|it| Some(it.delivery?.backlog))
+        .sum();
+    (total > 0).then(|| count(total as usize, "undelivered message"))
+}
+
 pub(super) fn create(
     connection: &Connection,
     arguments: &CreateArguments,
@@ -113,17 +158,18 @@ pub(super) fn delete(
     let topic = arguments.topic.resolve(connection)?;
     // `DeleteTopic` succeeds for a topic that does not exist, which would hide a typo.
     let subscriptions = match subscriptions(connection, &topic) {
-        Err(error) if error.is_denied() => "subscriptions".to_owned(),
-        result => count(result?, "subscription"),
+        Err(error) if error.is_denied() => Some("subscriptions".to_owned()),
+        Ok(0) => None,
+        result => Some(count(result?, "subscription")),
     };
-    let effect = || {
-        Ok(Some(format!(
-            "delete the topic {topic} and its {subscriptions}"
-        )))
-    };
-    arguments
-        .confirm
-        .ask(&connection.flags, &topic.name, effect)?;
+    arguments.confirm.ask(&connection.flags, &topic.name, || {
+        Ok(
+            subscriptions.map(|it| match backlog(connection, &topic, "") {
+                Some(backlog) => format!("delete the topic {topic} and its {it}, with {backlog}"),
+                None => format!("delete the topic {topic} and its {it}"),
+            }),
+        )
+    })?;
     connection.sns(
         &topic,
         "DeleteTopic",

@@ -5,21 +5,22 @@ use std::collections::BTreeMap;
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
-use squorum_admin_api::topics::{SubscriptionProblem, TopicDetails};
+use squorum_admin_api::access::grant_topics;
+use squorum_admin_api::topics::SubscriptionProblem;
 use squorum_client::RequestError;
+use squorum_client::confirm::ConfirmArguments;
 use squorum_client::output::{Output, complain};
 use squorum_client::reference::{Kind, Reference};
-use squorum_client::transport::TIMEOUT;
 
-use super::manage::attribute_parameters;
+use super::manage::{attribute_parameters, backlog, details};
 use crate::connection::Connection;
-use crate::input::parse_pair;
+use crate::input::{parse_pair, text_or_stdin};
 use crate::queue::attributes::{document, set_policy};
 use crate::reference::TopicNameArguments;
 use crate::resource::Resource;
 
 const EXAMPLES: &str = r#"Examples:
-  squorum topic subscribe orders billing --raw --grant
+  squorum topic subscribe orders billing --raw
   squorum topic subscribe orders refunds --filter '{"kind": ["refund"]}'
   squorum topic subscribe orders function:audit
   squorum topic subscribe orders https://hooks.example.com/orders"#;
@@ -41,7 +42,7 @@ pub(super) struct SubscribeArguments {
     #[arg(long)]
     raw: bool,
 
-    /// Filter policy that selects the messages to deliver
+    /// Filter policy that selects the messages to deliver, file://PATH, or - for standard input
     #[arg(long, value_name = "JSON", value_parser = NonEmptyStringValueParser::new())]
     filter: Option<String>,
 
@@ -54,9 +55,13 @@ pub(super) struct SubscribeArguments {
     dead_letter_queue: Option<String>,
 
     /// Allow the topic to send in the policies of the subscribed queue and the dead-letter queue,
-    /// which is required when authentication is enabled
-    #[arg(long)]
+    /// which is the default
+    #[arg(long, conflicts_with = "no_grant")]
     grant: bool,
+
+    /// Leave the policies of the queues unchanged
+    #[arg(long)]
+    no_grant: bool,
 
     /// Set any attribute by its SNS name (can be repeated)
     #[arg(long = "attribute", value_name = "NAME=VALUE", value_parser = parse_pair)]
@@ -75,11 +80,15 @@ enum Protocol {
 pub(super) struct UnsubscribeArguments {
     /// ARN of the subscription, which `squorum topic show -o json` prints
     subscription: String,
+
+    #[command(flatten)]
+    confirm: ConfirmArguments,
 }
 
-fn infer_protocol(endpoint: &str) -> Protocol {
+/// `is_ours` returns `true` for a queue URL that leads to this cluster.
+fn infer_protocol(endpoint: &str, is_ours: impl Fn(&Reference) -> bool) -> Protocol {
     let queue = Reference::parse(Kind::Queue, endpoint);
-    if endpoint.contains("://") && !queue.is_ok_and(|it| it.account.is_some()) {
+    if endpoint.contains("://") && !queue.is_ok_and(|it| it.account.is_some() || is_ours(&it)) {
         Protocol::Http
     } else if endpoint.starts_with("function:") || endpoint.split(':').nth(2) == Some("lambda") {
         Protocol::Lambda
@@ -94,7 +103,9 @@ pub(super) fn subscribe(
     output: Output,
 ) -> Result<String, RequestError> {
     let (topic, text) = (arguments.topic.resolve(connection)?, &arguments.endpoint);
-    let (protocol, endpoint) = match arguments.protocol.unwrap_or_else(|| infer_protocol(text)) {
+    topic.require(connection)?;
+    let infer = || infer_protocol(text, |it| connection.check_reference(it).is_ok());
+    let (protocol, endpoint) = match arguments.protocol.unwrap_or_else(infer) {
         Protocol::Sqs => ("sqs", topic.neighbor(connection, text)?.arn()),
         Protocol::Http if text.starts_with("https:") => ("https", text.clone()),
         Protocol::Http => ("http", text.clone()),
@@ -109,29 +120,26 @@ pub(super) fn subscribe(
         }
     };
     let queue = Resource::parse(Kind::Queue, &endpoint).filter(|_| protocol == "sqs");
-    let dead_letters = arguments.dead_letter_queue.as_ref();
-    let dead_letters = dead_letters
-        .map(|it| topic.neighbor(connection, it))
-        .transpose()?;
-    if arguments.grant {
-        for queue in queue.iter().chain(&dead_letters) {
-            grant(connection, &topic, queue)?;
-        }
-    }
-    let mut parameters = attribute_parameters(attributes(arguments, dead_letters.as_ref()));
+    let attributes = attributes(connection, arguments, &topic)?;
+    let redrive = attributes.get("RedrivePolicy");
+    let redrive = redrive.and_then(|it| serde_json::from_str::<Value>(it).ok());
+    let dead =
+        redrive.and_then(|it| Resource::parse(Kind::Queue, it["deadLetterTargetArn"].as_str()?));
+    let queues = Vec::from_iter(queue.iter().chain(&dead));
+    queues.iter().try_for_each(|it| it.require(connection))?;
+    let mut parameters = attribute_parameters(attributes);
     parameters.extend([
         ("TopicArn".to_owned(), topic.arn()),
         ("Protocol".to_owned(), protocol.to_owned()),
         ("Endpoint".to_owned(), endpoint),
         ("ReturnSubscriptionArn".to_owned(), "true".to_owned()),
     ]);
-    let result = connection.sns(&topic, "Subscribe", &parameters)?;
+    let granted = if arguments.no_grant { &[] } else { &queues[..] };
+    let result = with_grants(connection, &topic, granted, &|| {
+        connection.sns(&topic, "Subscribe", &parameters)
+    })?;
     let arn = result.text_of("SubscriptionArn");
-    if let Some(warning) = delivery_problem(connection, &topic, arn) {
-        complain(format!(
-            "squorum: warning: nothing will be delivered yet, because {warning}"
-        ));
-    }
+    check_delivery(connection, &topic, arn, arguments.no_grant)?;
     output.choose(&json!({"SubscriptionArn": arn}), || {
         // A URL is not repeated, because it can contain a password.
         let subscriber = queue.map_or(format!("the {protocol} endpoint"), |it| it.to_string());
@@ -140,16 +148,23 @@ pub(super) fn subscribe(
 }
 
 fn attributes(
+    connection: &Connection,
     arguments: &SubscribeArguments,
-    dead_letters: Option<&Resource>,
-) -> BTreeMap<String, String> {
-    let redrive = dead_letters.map(|it| json!({"deadLetterTargetArn": it.arn()}).to_string());
+    topic: &Resource,
+) -> Result<BTreeMap<String, String>, RequestError> {
+    let dead = arguments.dead_letter_queue.as_ref();
+    let dead = dead.map(|it| topic.neighbor(connection, it)).transpose()?;
+    let redrive = dead.map(|it| json!({"deadLetterTargetArn": it.arn()}).to_string());
+    let filter = arguments
+        .filter
+        .as_ref()
+        .map(|it| text_or_stdin(it.as_ref()));
     let flags = [
         (
             "RawMessageDelivery",
             arguments.raw.then(|| "true".to_owned()),
         ),
-        ("FilterPolicy", arguments.filter.clone()),
+        ("FilterPolicy", filter.transpose()?),
         (
             "FilterPolicyScope",
             arguments.filter_body.then(|| "MessageBody".to_owned()),
@@ -159,55 +174,68 @@ fn attributes(
     let flags = flags
         .into_iter()
         .filter_map(|(name, it)| Some((name.to_owned(), it?)));
-    flags.chain(arguments.attributes.clone()).collect()
+    Ok(flags.chain(arguments.attributes.clone()).collect())
 }
 
-/// Adds a statement that allows `topic` to send to the policy of `queue`, unless it is there.
-fn grant(connection: &Connection, topic: &Resource, queue: &Resource) -> Result<(), RequestError> {
-    let statement = json!({
-        "Effect": "Allow",
-        "Principal": {"Service": "sns.amazonaws.com"},
-        "Action": "sqs:SendMessage",
-        "Resource": queue.arn(),
-        "Condition": {"ArnEquals": {"aws:SourceArn": topic.arn()}},
-    });
-    let mut policy = document(connection, queue, "Policy")?;
-    if policy.is_null() {
-        policy = json!({"Version": "2012-10-17"});
-    }
-    let mut statements = match policy["Statement"].take() {
-        Value::Array(statements) => statements,
-        Value::Null => Vec::new(),
-        single => vec![single],
+/// Allows `topic` to send to `queues`, and then subscribes. If the node rejects a step, the policies
+/// are restored.
+fn with_grants<T>(
+    connection: &Connection,
+    topic: &Resource,
+    queues: &[&Resource],
+    subscribe: &impl Fn() -> Result<T, RequestError>,
+) -> Result<T, RequestError> {
+    let Some((queue, others)) = queues.split_first() else {
+        return subscribe();
     };
-    if statements.contains(&statement) {
+    let advise = |error: RequestError| {
+        error.with_next_step(&format!(
+            "to leave the policy of {queue} unchanged, add --no-grant"
+        ))
+    };
+    let old = document(connection, queue, "Policy").map_err(advise)?;
+    let Some(new) = grant_topics(old.clone(), &queue.arn(), &topic.arn().into()) else {
+        return with_grants(connection, topic, others, subscribe);
+    };
+    set_policy(connection, queue, &new).map_err(advise)?;
+    let result = with_grants(connection, topic, others, subscribe);
+    if let Err(RequestError::Aws { .. }) = &result {
+        let old = if old.is_null() {
+            String::new()
+        } else {
+            old.to_string()
+        };
+        // The original error is more useful than a failure here.
+        let _ = set_policy(connection, queue, &old);
+    }
+    result
+}
+
+/// Fails if a new subscription cannot work, and warns if it waits for a step that the user expects.
+fn check_delivery(
+    connection: &Connection,
+    topic: &Resource,
+    arn: &str,
+    no_grant: bool,
+) -> Result<(), RequestError> {
+    use SubscriptionProblem::{Forbidden, NoKey, NoQueue};
+    let Some(problem) = details(connection, topic, arn).and_then(|it| it.first()?.problem) else {
         return Ok(());
-    }
-    statements.push(statement);
-    policy["Statement"] = statements.into();
-    set_policy(connection, queue, &policy.to_string())
-}
-
-/// Returns the reason that a new subscription does not work, if the user may see the topic.
-fn delivery_problem(connection: &Connection, topic: &Resource, arn: &str) -> Option<String> {
-    let details: TopicDetails = connection
-        .admin()
-        .ok()?
-        .get(&topic.path(""), TIMEOUT)
-        .ok()?;
-    let problem = details
-        .subscriptions
-        .iter()
-        .find(|it| it.arn == arn)?
-        .problem?;
-    let next_step = match problem {
-        SubscriptionProblem::Forbidden => "run the command again with --grant".to_owned(),
-        SubscriptionProblem::NoQueue => {
-            format!("create it, or run `squorum topic unsubscribe {arn}`")
-        }
-        _ => format!("follow its state with `squorum topic show {topic}`"),
     };
-    Some(format!("{}; {next_step}", problem.text()))
+    let (reason, show) = (problem.text(), format!("run `squorum topic show {topic}`"));
+    let next_step = match problem {
+        Forbidden if no_grant => "run the command again without --no-grant",
+        Forbidden | NoKey | NoQueue => {
+            return Err(RequestError::Other(format!(
+                "the subscription {arn} exists, but cannot deliver, because {reason}; {show}"
+            )));
+        }
+        _ => &show,
+    };
+    complain(format!(
+        "squorum: warning: nothing will be delivered yet, because {reason}; {next_step}"
+    ));
+    Ok(())
 }
 
 pub(super) fn unsubscribe(
@@ -226,10 +254,17 @@ pub(super) fn unsubscribe(
     })?;
     let parameters = [("SubscriptionArn".to_owned(), arn.clone())];
     // `Unsubscribe` succeeds for a subscription that does not exist, which would hide a typo.
-    match connection.sns(&topic, "GetSubscriptionAttributes", &parameters) {
+    let attributes = match connection.sns(&topic, "GetSubscriptionAttributes", &parameters) {
         Err(error) if !error.is_denied() => return Err(error),
-        _ => connection.sns(&topic, "Unsubscribe", &parameters)?,
+        found => found.unwrap_or_default(),
     };
+    let mut entries = attributes.items("Attributes").iter();
+    if !entries.any(|it| (it.text_of("key"), it.text_of("value")) == ("Protocol", "sqs")) {
+        let loss = |it| format!("remove the subscription from {topic}, with {it}");
+        let loss = || Ok(backlog(connection, &topic, arn).map(loss));
+        (arguments.confirm).ask(&connection.flags, &topic.name, loss)?;
+    }
+    connection.sns(&topic, "Unsubscribe", &parameters)?;
     let result = json!({"SubscriptionArn": arn});
     output.choose(&result, || {
         format!("Removed the subscription from {topic}.")
@@ -252,7 +287,7 @@ mod tests {
                 Protocol::Lambda,
             ),
         ] {
-            assert_eq!(infer_protocol(endpoint), protocol, "{endpoint}");
+            assert_eq!(infer_protocol(endpoint, |_| false), protocol, "{endpoint}");
         }
     }
 }

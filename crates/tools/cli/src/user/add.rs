@@ -1,33 +1,52 @@
 //! `squorum user add`: creates a user with an access key and, optionally, a policy.
 
-use clap::Args;
+use clap::{ArgGroup, Args};
+use squorum_client::RequestError;
 use squorum_client::aws::Element;
-use squorum_client::output::{OutputArguments, complain};
+use squorum_client::connection::ConnectionArguments;
+use squorum_client::output::{Output, complain};
+use squorum_client::reference::{Kind, Reference};
 use squorum_types::AccountId;
 
-use super::grant::{GrantedAction, QueuePattern, backup_policy, on_call_policy, policy};
+use super::grant::{GrantedAction, backup_policy, on_call_policy, pattern, policy, roles_policy};
 use super::requests::{Iam, IamError, text};
 use super::{new_key, remove};
 
 #[derive(Debug, Args)]
+#[command(group(ArgGroup::new("resources").args(["queue", "topic", "schedule"]).multiple(true).requires("allow")))]
 pub(super) struct AddArguments {
     /// Name of the user
     name: String,
 
-    /// SQS actions to allow, such as ReceiveMessage,DeleteMessage, or * for all actions
+    /// SQS, SNS or Scheduler actions to allow, such as ReceiveMessage,DeleteMessage, or * for all
     ///
-    /// Without --allow, --on-call or --backup, the user has no permissions until a policy grants some.
+    /// With *, the user can also list, show and peek at the matching resources with squorum. Without
+    /// --allow, --on-call or --backup, the user has no permissions until a policy grants some.
     #[arg(
         long,
         value_name = "ACTION,...",
         value_delimiter = ',',
-        requires = "queue"
+        requires = "resources"
     )]
+    #[arg(value_parser = GrantedAction::parse)]
     allow: Vec<GrantedAction>,
 
-    /// Queue or pattern that --allow applies to, such as orders, orders-*, *, a URL or an ARN
-    #[arg(long, value_name = "PATTERN", requires = "allow")]
-    queue: Option<QueuePattern>,
+    /// Queue or pattern that --allow applies to, such as orders-*, a URL or an ARN (can be repeated)
+    #[arg(long, value_name = "PATTERN", value_parser = |it: &str| pattern(Kind::Queue, it))]
+    queue: Vec<Reference>,
+
+    /// Topic or pattern that --allow applies to (can be repeated)
+    #[arg(long, value_name = "PATTERN", value_parser = |it: &str| pattern(Kind::Topic, it))]
+    topic: Vec<Reference>,
+
+    /// Schedule or pattern that --allow applies to, such as shop-* or GROUP/* (can be repeated)
+    #[arg(long, value_name = "PATTERN", value_parser = |it: &str| pattern(Kind::Schedule, it))]
+    schedule: Vec<Reference>,
+
+    /// Role that the user may give to schedules, which is needed to create or change one (can be
+    /// repeated)
+    #[arg(long, value_name = "ROLE", requires = "schedule")]
+    role: Vec<String>,
 
     /// Allow the user to see everything except the contents of messages, and to change nothing
     #[arg(long)]
@@ -43,22 +62,55 @@ pub(super) struct AddArguments {
     /// every secret access key, including those of the root users.
     #[arg(long)]
     backup: bool,
-
-    #[command(flatten)]
-    format: OutputArguments,
 }
 
-pub(super) fn add(iam: &Iam, arguments: &AddArguments) -> Result<(), IamError> {
+impl AddArguments {
+    /// Returns the kinds of resources that the options name, with their patterns.
+    fn resources(&self) -> impl Iterator<Item = (Kind, &Vec<Reference>)> {
+        let all = [
+            (Kind::Queue, &self.queue),
+            (Kind::Topic, &self.topic),
+            (Kind::Schedule, &self.schedule),
+        ];
+        all.into_iter().filter(|(_, patterns)| !patterns.is_empty())
+    }
+
+    /// Rejects an action or a resource that would have no effect.
+    fn check(&self, connection: &ConnectionArguments) -> Result<(), RequestError> {
+        let pairs = |action: &GrantedAction, kind| action.on(kind).is_some();
+        if !(self.allow.iter()).all(|action| self.resources().any(|it| pairs(action, it.0)))
+            || !(self.resources()).all(|it| self.allow.iter().any(|action| pairs(action, it.0)))
+        {
+            return Err(RequestError::other(
+                "--allow does not match the resources; SQS actions go with --queue, SNS actions \
+                 with --topic, and Scheduler actions with --schedule",
+            ));
+        }
+        (self.queue.iter()).try_for_each(|it| connection.check_reference(it))
+    }
+}
+
+pub(super) fn add(
+    iam: &Iam,
+    connection: &ConnectionArguments,
+    arguments: &AddArguments,
+    output: Output,
+) -> Result<(), IamError> {
+    arguments.check(connection)?;
     let name = arguments.name.as_str();
-    let created = iam.call("CreateUser", &[("UserName", name)])?;
-    add_policy_and_key(iam, arguments, &created.into_child("User")).inspect_err(|_| {
+    let user = iam
+        .call("CreateUser", &[("UserName", name)])?
+        .into_child("User");
+    let added =
+        add_policies(iam, arguments, &user).and_then(|()| new_key::create(iam, name, output));
+    added.inspect_err(|_| {
         // Delete the partially created user so that the command can be retried. A failure here is
         // ignored because the original error is more useful.
         let _ = remove::remove(iam, name);
     })
 }
 
-fn add_policy_and_key(iam: &Iam, arguments: &AddArguments, user: &Element) -> Result<(), IamError> {
+fn add_policies(iam: &Iam, arguments: &AddArguments, user: &Element) -> Result<(), IamError> {
     let arn = text(user, "Arn")?;
     let account = arn.split(':').nth(4).unwrap_or_default();
     if (arguments.on_call || arguments.backup) && account != AccountId::DEFAULT {
@@ -67,19 +119,28 @@ fn add_policy_and_key(iam: &Iam, arguments: &AddArguments, user: &Element) -> Re
             AccountId::DEFAULT
         ));
     }
-    let queues = arguments.queue.as_ref();
+    let granted = arguments.resources().map(|(kind, patterns)| {
+        (
+            format!("{kind}s"),
+            policy(kind, &arguments.allow, patterns, account),
+        )
+    });
     let policies = [
-        queues.map(|pattern| ("queues", policy(&arguments.allow, pattern, account))),
+        (!arguments.role.is_empty()).then(|| ("roles", roles_policy(&arguments.role, account))),
         (arguments.on_call).then(|| ("on-call", on_call_policy(arguments.read_messages))),
         arguments.backup.then(|| ("backup", backup_policy())),
     ];
-    for (name, document) in policies.into_iter().flatten() {
+    let policies = policies
+        .into_iter()
+        .flatten()
+        .map(|(name, it)| (name.to_owned(), it));
+    for (name, document) in granted.chain(policies) {
         let parameters = [
             ("UserName", arguments.name.as_str()),
-            ("PolicyName", name),
+            ("PolicyName", &name),
             ("PolicyDocument", &document.to_string()),
         ];
         iam.call("PutUserPolicy", &parameters)?;
     }
-    new_key::create(iam, &arguments.name, arguments.format.output)
+    Ok(())
 }

@@ -1,65 +1,77 @@
 //! Builds the policies for the options of `squorum user add`.
 
-use std::str::FromStr;
-
 use serde_json::{Value, json};
 use squorum_client::reference::{Kind, Reference};
 use squorum_policy::{QUEUE_PERMISSIONS, queue_permission};
+use squorum_schedules::{DEFAULT_GROUP, SERVICE_PRINCIPAL};
 use squorum_types::{AccountId, Region};
-use thiserror::Error;
 
-/// Maximum length of a pattern, which equals the maximum length of a queue name.
-const PATTERN_BYTES_MAX: usize = 80;
+/// The permissions that `--allow` accepts besides those of SQS.
+const PERMISSIONS: &str = "sqs:* sns:* scheduler:* sns:AddPermission sns:ConfirmSubscription \
+    sns:CreateTopic sns:DeleteTopic sns:GetSubscriptionAttributes sns:GetTopicAttributes \
+    sns:ListSubscriptions sns:ListSubscriptionsByTopic sns:ListTagsForResource sns:ListTopics \
+    sns:Publish sns:RemovePermission sns:SetSubscriptionAttributes sns:SetTopicAttributes \
+    sns:Subscribe sns:TagResource sns:Unsubscribe sns:UntagResource scheduler:CreateSchedule \
+    scheduler:DeleteSchedule scheduler:GetSchedule scheduler:ListSchedules scheduler:UpdateSchedule";
+/// The permissions that apply to a whole account, so that a pattern cannot restrict them.
+const LISTS: [&str; 4] = [
+    "sqs:ListQueues",
+    "sns:ListTopics",
+    "sns:ListSubscriptions",
+    "scheduler:ListSchedules",
+];
 
-/// An SQS permission such as `sqs:SendMessage`, or the wildcard `sqs:*`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct GrantedAction(String);
+/// The permissions that one word in `--allow` stands for, of which each service has at most one.
+#[derive(Clone, Debug)]
+pub(super) struct GrantedAction(Vec<&'static str>);
 
-#[derive(Debug, PartialEq, Eq, Error)]
-pub(super) enum GrantError {
-    #[error("must be * or one of these SQS actions: {}", names())]
-    Action,
-    #[error("must be the name, URL or ARN of a queue, or a pattern such as orders-* or *.fifo")]
-    Pattern,
-}
-
-fn names() -> String {
-    let names = QUEUE_PERMISSIONS.iter();
-    let names = names.map(|name| name.trim_start_matches("sqs:"));
-    names.collect::<Vec<_>>().join(", ")
-}
-
-impl FromStr for GrantedAction {
-    type Err = GrantError;
-
-    fn from_str(text: &str) -> Result<GrantedAction, GrantError> {
-        let granted = match text {
-            "*" | "sqs:*" => "sqs:*",
-            name => queue_permission(name).ok_or(GrantError::Action)?,
-        };
-        Ok(GrantedAction(granted.to_owned()))
-    }
-}
-
-/// A reference to a queue whose name may contain the wildcards `*` and `?`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct QueuePattern(Reference);
-
-impl FromStr for QueuePattern {
-    type Err = GrantError;
-
-    fn from_str(text: &str) -> Result<QueuePattern, GrantError> {
-        let reference = Reference::parse_pattern(Kind::Queue, text);
-        let reference = reference.map_err(|_| GrantError::Pattern)?;
-        let text = reference.name.as_str();
-        let stem = text.strip_suffix(".fifo").unwrap_or(text);
-        let is_allowed =
-            |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'*' | b'?');
-        match !stem.is_empty() && text.len() <= PATTERN_BYTES_MAX && stem.bytes().all(is_allowed) {
-            true => Ok(QueuePattern(reference)),
-            false => Err(GrantError::Pattern),
+impl GrantedAction {
+    pub(super) fn parse(text: &str) -> Result<GrantedAction, String> {
+        let all = QUEUE_PERMISSIONS
+            .iter()
+            .copied()
+            .chain(PERMISSIONS.split(' '));
+        let short = |name: &'static str| name.rsplit(':').next().unwrap_or(name);
+        let found = Vec::from_iter(all.clone().filter(|it| {
+            queue_permission(text) == Some(it)
+                || [it, short(it)]
+                    .iter()
+                    .any(|it| it.eq_ignore_ascii_case(text))
+        }));
+        if found.is_empty() {
+            let names = Vec::from_iter(all.filter(|it| !it.ends_with('*')).map(short));
+            return Err(format!(
+                "must be * or one of these actions: {}",
+                names.join(", ")
+            ));
         }
+        Ok(GrantedAction(found))
     }
+
+    pub(super) fn on(&self, kind: Kind) -> Option<&'static str> {
+        self.0
+            .iter()
+            .copied()
+            .find(|it| it.starts_with(kind.service()))
+    }
+}
+
+/// Parses a reference whose name may contain the wildcards `*` and `?`.
+pub(super) fn pattern(kind: Kind, text: &str) -> Result<Reference, String> {
+    let is_valid = |it: &Reference| {
+        let stem = it.name.strip_suffix(".fifo").unwrap_or(&it.name);
+        let others = if kind == Kind::Schedule {
+            "-_*?./"
+        } else {
+            "-_*?"
+        };
+        !stem.is_empty()
+            && stem
+                .chars()
+                .all(|it| it.is_ascii_alphanumeric() || others.contains(it))
+    };
+    let found = Reference::parse_pattern(kind, text).ok().filter(is_valid);
+    found.ok_or_else(|| format!("must identify a {kind}, or be a pattern such as orders-*"))
 }
 
 /// Builds a policy that allows every action that changes nothing and returns no message.
@@ -95,30 +107,70 @@ fn allow_everywhere(sid: &str, actions: &[&str]) -> Value {
     json!({"Version": "2012-10-17", "Statement": [statement]})
 }
 
-/// Builds a policy that allows the given actions on the queues that match `pattern`. Unless the
-/// pattern specifies otherwise, the policy applies to the given account in every region.
-pub(super) fn policy(actions: &[GrantedAction], pattern: &QueuePattern, account: &str) -> Value {
-    // `ListQueues` does not apply to a particular queue, so it needs a separate statement that is
-    // not restricted by the pattern.
-    let (lists, others): (Vec<&str>, Vec<&str>) = actions
-        .iter()
-        .map(|GrantedAction(action)| action.as_str())
-        .partition(|action| *action == "sqs:ListQueues");
-    let QueuePattern(queues) = pattern;
-    let region = queues.region.as_ref().map_or("*", Region::as_str);
-    let owner = queues.account.as_ref().map_or(account, AccountId::as_str);
-    let statement = |sid: &str, actions: Vec<&str>, account: &str, names: &str| {
-        let resource = format!("arn:*:sqs:{region}:{account}:{names}");
-        (!actions.is_empty()).then(
-            || json!({"Sid": sid, "Effect": "Allow", "Action": actions, "Resource": resource}),
-        )
+/// Builds a policy that allows a user to give `roles` to schedules.
+pub(super) fn roles_policy(roles: &[String], account: &str) -> Value {
+    let arn = |it: &String| {
+        if it.starts_with("arn:") {
+            it.clone()
+        } else {
+            format!("arn:*:iam::{account}:role/{it}")
+        }
     };
-    let statements = [
-        statement("Queues", others, owner, &queues.name),
-        statement("List", lists, account, "*"),
-    ];
-    let statements: Vec<Value> = statements.into_iter().flatten().collect();
-    json!({"Version": "2012-10-17", "Statement": statements})
+    let mut policy = allow_everywhere("Roles", &["iam:PassRole"]);
+    let statement = &mut policy["Statement"][0];
+    statement["Resource"] = roles.iter().map(arn).collect();
+    statement["Condition"] = json!({"StringEquals": {"iam:PassedToService": SERVICE_PRINCIPAL}});
+    policy
+}
+
+/// Builds a policy that allows the given actions on the resources that match `patterns`. Unless a
+/// pattern specifies otherwise, it applies to the given account in every region.
+pub(super) fn policy(
+    kind: Kind,
+    allowed: &[GrantedAction],
+    patterns: &[Reference],
+    account: &str,
+) -> Value {
+    let actions = allowed.iter().filter_map(|it| it.on(kind));
+    let (mut lists, mut others): (Vec<_>, Vec<_>) = actions.partition(|it| LISTS.contains(it));
+    let (service, mut named, mut all) = (kind.service(), Vec::new(), Vec::new());
+    let (sid, admin) = match kind {
+        Kind::Queue => ("Queues", &["squorum:GetStatus", "squorum:PeekMessages"][..]),
+        Kind::Topic => ("Topics", &["squorum:GetStatus"][..]),
+        Kind::Schedule => ("Schedules", &["squorum:RunSchedule"][..]),
+    };
+    let allows_all = others.iter().any(|it| it.ends_with('*'));
+    if allows_all {
+        lists = Vec::from_iter(LISTS.into_iter().filter(|it| it.starts_with(service)));
+        others.extend(admin);
+    }
+    for Reference {
+        name,
+        region,
+        account: owner,
+        ..
+    } in patterns
+    {
+        let region = region.as_ref().map_or("*", Region::as_str);
+        let owner = owner.as_ref().map_or(account, AccountId::as_str);
+        let path = match kind {
+            Kind::Schedule if name.contains('/') || name == "*" => "schedule/".to_owned(),
+            Kind::Schedule => format!("schedule/{DEFAULT_GROUP}/"),
+            _ => String::new(),
+        };
+        named.push(format!("arn:*:{service}:{region}:{owner}:{path}{name}"));
+        all.push(format!("arn:*:{service}:{region}:{account}:*"));
+    }
+    // The empty name lets the user see a list of the admin API even while nothing matches.
+    named.extend(
+        (allows_all && kind != Kind::Schedule).then(|| format!("arn:*:{service}:*:{account}:")),
+    );
+    all.dedup();
+    let statements = [(sid, others, named), ("List", lists, all)].into_iter();
+    let statements = statements.filter(|it| !it.1.is_empty()).map(|(sid, actions, arns)| {
+        json!({"Sid": sid, "Effect": "Allow", "Action": actions, "Resource": arns})
+    });
+    json!({"Version": "2012-10-17", "Statement": Vec::from_iter(statements)})
 }
 
 #[cfg(test)]
@@ -129,8 +181,18 @@ mod tests {
 
     use super::*;
 
-    fn action(text: &str) -> Result<String, GrantError> {
-        text.parse().map(|GrantedAction(action)| action)
+    fn action(text: &str) -> Result<&'static str, String> {
+        GrantedAction::parse(text).map(|it| it.on(Kind::Queue).unwrap())
+    }
+
+    fn queue_policy(actions: &[&str], queues: &str, account: &str) -> Value {
+        let actions = Vec::from_iter(actions.iter().map(|it| GrantedAction::parse(it).unwrap()));
+        policy(
+            Kind::Queue,
+            &actions,
+            &[pattern(Kind::Queue, queues).unwrap()],
+            account,
+        )
     }
 
     #[test]
@@ -141,10 +203,10 @@ mod tests {
         assert_eq!(action("SendMessageBatch").unwrap(), "sqs:SendMessage");
         for invalid in ["", "Send", "iam:CreateUser", "sqs:", "é"] {
             let error = action(invalid).unwrap_err();
-            assert!(error.to_string().contains("ReceiveMessage"), "{invalid}");
+            assert!(error.contains("ReceiveMessage"), "{invalid}");
         }
         for valid in ["orders", "orders-*", "*.fifo", "*", "a_?"] {
-            assert!(valid.parse::<QueuePattern>().is_ok(), "{valid}");
+            assert!(pattern(Kind::Queue, valid).is_ok(), "{valid}");
         }
         for invalid in [
             "",
@@ -153,23 +215,25 @@ mod tests {
             "${aws:username}",
             "a b",
         ] {
-            assert!(invalid.parse::<QueuePattern>().is_err(), "{invalid}");
+            assert!(pattern(Kind::Queue, invalid).is_err(), "{invalid}");
         }
     }
 
     #[test]
     fn an_arn_limits_the_grant_to_its_account_and_region() {
-        let pattern = "arn:aws:sqs:eu-west-1:111122223333:a-*".parse().unwrap();
-        let document = policy(&["*".parse().unwrap()], &pattern, "000000000000");
-        let resource = &document["Statement"][0]["Resource"];
+        let document = queue_policy(
+            &["*"],
+            "arn:aws:sqs:eu-west-1:111122223333:a-*",
+            "000000000000",
+        );
+        let resource = &document["Statement"][0]["Resource"][0];
         assert_eq!(resource, "arn:*:sqs:eu-west-1:111122223333:a-*");
     }
 
     /// Checks the policy with the same evaluator that authorizes real requests.
     #[test]
     fn a_grant_covers_only_matching_queues_in_the_account() {
-        let actions = ["SendMessage", "ListQueues"].map(|name| name.parse().unwrap());
-        let document = policy(&actions, &"orders-*".parse().unwrap(), "111122223333");
+        let document = queue_policy(&["SendMessage", "ListQueues"], "orders-*", "111122223333");
         let policy = Policy::parse(&document.to_string(), PolicyKind::Identity).unwrap();
         let identity = Identity::User {
             name: "ana".to_owned(),

@@ -21,9 +21,24 @@ pub(super) fn remove(iam: &Iam, id: &str) -> Result<String, IamError> {
     Ok(format!("Deleted access key {id}."))
 }
 
-/// Applies an action to an access key. IAM requires the name of the key's owner, so the name is
-/// first looked up with `GetAccessKeyLastUsed`.
+/// Describes the loss unless the key is known to be disabled.
+pub(super) fn loss(iam: &Iam, id: &str) -> Result<Option<String>, IamError> {
+    let name = owner(iam, id)?;
+    let active = iam.active_keys(name.as_deref().map(|it| ("UserName", it)).as_slice());
+    let is_active = active.ok().is_none_or(|it| it.iter().any(|it| it == id));
+    let name = name.as_deref().unwrap_or("the root user");
+    Ok(is_active.then(|| format!("delete the active access key {id} of {name}")))
+}
+
 fn change(iam: &Iam, action: &str, id: &str, status: Option<&str>) -> Result<(), IamError> {
+    let (name, mut parameters) = (owner(iam, id)?, vec![("AccessKeyId", id)]);
+    parameters.extend(name.as_deref().map(|name| ("UserName", name)));
+    parameters.extend(status.map(|status| ("Status", status)));
+    iam.call(action, &parameters).map(drop)
+}
+
+/// Returns the name of the key's user, or `None` if the key belongs to the account's root user.
+fn owner(iam: &Iam, id: &str) -> Result<Option<String>, IamError> {
     let used = iam.call("GetAccessKeyLastUsed", &[("AccessKeyId", id)]);
     // IAM returns "access denied" if the key does not exist. That would mislead the user, so
     // replace the message.
@@ -34,9 +49,5 @@ fn change(iam: &Iam, action: &str, id: &str, status: Option<&str>) -> Result<(),
         }
         error => error,
     })?;
-    let mut parameters = vec![("AccessKeyId", id)];
-    // A key without a user name belongs to the account's root user.
-    parameters.extend(used.child("UserName").map(|name| ("UserName", &*name.text)));
-    parameters.extend(status.map(|status| ("Status", status)));
-    iam.call(action, &parameters).map(drop)
+    Ok(used.child("UserName").map(|name| name.text.clone()))
 }

@@ -20,6 +20,9 @@ use std::convert::Infallible;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use serde_json::json;
+use squorum_client::RequestError;
+use squorum_client::confirm::ConfirmArguments;
 use squorum_client::connection::ConnectionArguments;
 use squorum_client::output::{OutputArguments, print_result};
 
@@ -44,6 +47,9 @@ pub struct UserArguments {
     #[command(flatten)]
     connection: ConnectionArguments,
 
+    #[command(flatten)]
+    format: OutputArguments,
+
     #[command(subcommand)]
     command: UserCommand,
 }
@@ -55,14 +61,17 @@ enum UserCommand {
     /// List users with their access keys and policies
     ///
     /// Each key's last-used time is accurate to within ten minutes.
-    List(OutputArguments),
+    List,
     /// Delete a user, including its access keys and inline policies
     ///
-    /// Clients that use the user's access keys are denied immediately.
+    /// Clients that use the user's access keys are denied immediately. Without --yes, the command
+    /// asks first if a key is active.
     Remove {
         /// Name or ARN of the user
         #[arg(value_parser = user_name)]
         name: String,
+        #[command(flatten)]
+        confirm: ConfirmArguments,
     },
     /// Create and print a second access key for a user
     ///
@@ -71,8 +80,6 @@ enum UserCommand {
         /// Name or ARN of the user
         #[arg(value_parser = user_name)]
         name: String,
-        #[command(flatten)]
-        format: OutputArguments,
     },
     /// Disable an access key
     DisableKey {
@@ -85,9 +92,13 @@ enum UserCommand {
         id: String,
     },
     /// Permanently delete an access key
+    ///
+    /// Without --yes, the command asks first if the key is active.
     RemoveKey {
         /// Access key ID
         id: String,
+        #[command(flatten)]
+        confirm: ConfirmArguments,
     },
 }
 
@@ -106,15 +117,29 @@ pub(crate) fn run(arguments: &UserArguments) -> ExitCode {
 
 fn execute(arguments: &UserArguments) -> Result<String, IamError> {
     let iam = Iam::new(&arguments.connection)?;
-    match &arguments.command {
-        UserCommand::Add(arguments) => add::add(&iam, arguments).map(|()| String::new()),
-        UserCommand::List(format) => list::list(&iam, format.output),
-        UserCommand::Remove { name } => remove::remove(&iam, name),
-        UserCommand::NewKey { name, format } => {
-            new_key::create(&iam, name, format.output).map(|()| String::new())
+    let (connection, output) = (&arguments.connection, arguments.format.output);
+    let (result, text) = match &arguments.command {
+        UserCommand::Add(it) => {
+            return add::add(&iam, connection, it, output).map(|()| String::new());
         }
-        UserCommand::DisableKey { id } => keys::disable(&iam, id),
-        UserCommand::EnableKey { id } => keys::enable(&iam, id),
-        UserCommand::RemoveKey { id } => keys::remove(&iam, id),
-    }
+        UserCommand::List => return list::list(&iam, output),
+        UserCommand::NewKey { name } => {
+            return new_key::create(&iam, name, output).map(|()| String::new());
+        }
+        UserCommand::Remove { name, confirm } => {
+            confirm.ask(connection, name, || {
+                remove::loss(&iam, name).map_err(RequestError::other)
+            })?;
+            (json!({"user": name}), remove::remove(&iam, name)?)
+        }
+        UserCommand::DisableKey { id } => (json!({"access_key_id": id}), keys::disable(&iam, id)?),
+        UserCommand::EnableKey { id } => (json!({"access_key_id": id}), keys::enable(&iam, id)?),
+        UserCommand::RemoveKey { id, confirm } => {
+            confirm.ask(connection, "yes", || {
+                keys::loss(&iam, id).map_err(RequestError::other)
+            })?;
+            (json!({"access_key_id": id}), keys::remove(&iam, id)?)
+        }
+    };
+    Ok(output.choose(&result, || text)?)
 }

@@ -1,6 +1,19 @@
 //! `squorum user remove`: deletes a user.
 
+use squorum_client::output::count;
+
 use super::requests::{Iam, IamError, text};
+
+/// Describes the loss if the user has an active access key.
+pub(super) fn loss(iam: &Iam, name: &str) -> Result<Option<String>, IamError> {
+    let active = iam.active_keys(&[("UserName", name)])?.len();
+    Ok((active > 0).then(|| {
+        format!(
+            "delete the user {name} and its {}",
+            count(active, "active access key")
+        )
+    }))
+}
 
 /// Deletes a user. IAM requires the user's access keys and policies to be removed first.
 pub(super) fn remove(iam: &Iam, name: &str) -> Result<String, IamError> {

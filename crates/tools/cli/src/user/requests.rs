@@ -113,6 +113,13 @@ impl Iam {
         }
     }
 
+    /// Returns the IDs of the active access keys of a user, or of the caller if `user` is empty.
+    pub(super) fn active_keys(&self, user: &[(&str, &str)]) -> Result<Vec<String>, IamError> {
+        let keys = self.list("ListAccessKeys", user, "AccessKeyMetadata")?;
+        let active = keys.iter().filter(|it| it.text_of("Status") == "Active");
+        active.map(|it| text(it, "AccessKeyId")).collect()
+    }
+
     /// Calls a paginated action and returns all items. `name` is the response field that contains
     /// them.
     pub(super) fn list(
