@@ -1,0 +1,205 @@
+"""The rules that hold for every command. The commands are read from `squorum --help`."""
+
+import functools
+import json
+import re
+import subprocess
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+import pytest
+
+from squorum_tests.nodes.commands import environment_of_user
+from squorum_tests.nodes.node import binary
+
+CONNECTION_FLAGS = {"--admin", "--endpoint-url", "--ca", "--data-dir", "--profile"}
+BACKUP = Path(__file__).parents[2] / "backups/format-1/repository"
+ID = "7dad9613-ce0b-4fb1-8f95-6af628cee6d5"
+SUBSCRIPTION = f"arn:aws:sns:us-east-1:000000000000:events:{ID}"
+
+# Commands that never talk to a cluster, and that print data.
+LOCAL = {
+    "backup list",
+    "backup prune",
+    "backup salvage",
+    "backup verify",
+    "certificates",
+    "config check",
+    "config show",
+    "keys new",
+}
+# Commands that run a node or a step of its pod, or that print a script or a page.
+WITHOUT_DATA = {
+    "completions",
+    "kubernetes prepare-stop",
+    "kubernetes resize",
+    "kubernetes serve",
+    "kubernetes started",
+    "man-pages",
+    "serve",
+}
+# The other commands are listed with valid arguments. These can destroy something, so they ask.
+ASKING = {
+    "apply": "resources.toml",
+    "backup restore": "{backup}",
+    "cluster set": "--replication-factor 3",
+    "message delete": "jobs --all",
+    "message redrive": "jobs --all",
+    "message release": "jobs --all",
+    "queue delete": "jobs",
+    "queue purge": "jobs",
+    "queue set": "jobs --retention 1m",
+    "schedule delete": "nightly",
+    "schedule disable": "nightly",
+    "secure": "",
+    "shard recover": "",
+    "topic delete": "events",
+    "topic unsubscribe": SUBSCRIPTION,
+    "user remove": "ana",
+    "user remove-key": "AKIAEXAMPLE000000000",
+}
+# These destroy nothing, or only a message that they have delivered elsewhere or sent themselves.
+HARMLESS = {
+    "backup create": "backups",
+    "bench": "send --duration 100ms --warm-up 0s",
+    "chaos": "--plan plan.toml",
+    "cluster move": "meta --from a --to b",
+    "cluster rebalance": "",
+    "cluster rebalance pause": "",
+    "cluster rebalance resume": "",
+    "cluster rebalance status": "",
+    "export": "",
+    "function list": "",
+    "function pause": "resize",
+    "function resume": "resize",
+    "function run": "--queue jobs -- sleep 60",
+    "health": "",
+    "keys": "",
+    "keys rotate": "session",
+    "message resend": f"jobs {ID}",
+    "migrate": "--from {url} --to-region eu-west-1",
+    "node add": "a",
+    "node drain": "a",
+    "node list": "",
+    "node prepare-stop": "",
+    "node remove": "a",
+    "node replace": "a",
+    "policy explain": "--anonymous --action ListQueues",
+    "queue attributes": "jobs",
+    "queue causes": "jobs",
+    "queue create": "jobs",
+    "queue groups": "jobs.fifo",
+    "queue history": "",
+    "queue list": "",
+    "queue pause": "jobs",
+    "queue peek": "jobs",
+    "queue policy": "jobs --remove",
+    "queue receive": "jobs",
+    "queue redrive": "jobs --no-wait",
+    "queue resume": "jobs",
+    "queue send": "jobs hello",
+    "queue show": "jobs",
+    "queue tags": "jobs team=billing",
+    "schedule create": "nightly --rate 5m --queue jobs",
+    "schedule enable": "nightly",
+    "schedule list": "",
+    "schedule run": "nightly",
+    "schedule show": "nightly",
+    "scrub": "",
+    "scrub status": "",
+    "status": "",
+    "top": "",
+    "topic create": "events",
+    "topic list": "",
+    "topic publish": "events hello",
+    "topic show": "events",
+    "topic subscribe": "events jobs",
+    "upgrade finish": "",
+    "user add": "ana",
+    "user disable-key": "AKIAEXAMPLE000000000",
+    "user enable-key": "AKIAEXAMPLE000000000",
+    "user list": "",
+    "user new-key": "ana",
+}
+CLIENTS = ASKING | HARMLESS
+
+
+def run(*words: str, **options) -> subprocess.CompletedProcess[str]:
+    command = [binary("squorum", "SQUORUM_BINARY"), *words]
+    streams = {"stdin": subprocess.DEVNULL, "capture_output": True, "text": True}
+    return subprocess.run(command, timeout=120, check=False, **streams, **options)
+
+
+@functools.cache
+def commands(parent: str = "") -> dict[str, set[str]]:
+    """Returns the flags of `parent` and of each command below it, if it can be run."""
+    text = run(*parent.split(), "-h").stdout
+    found = {}
+    if "<COMMAND>\n" not in re.search(r"Usage: .*\n", text)[0]:
+        found[parent] = set(re.findall(r"^ +(?:-\w, )?(--[\w-]+)", text, re.MULTILINE))
+    listing = re.search(r"^Commands:\n(.*?)\n\n", text, re.MULTILINE | re.DOTALL)
+    for name in re.findall(r"^  (\S+)", listing[1] if listing else "", re.MULTILINE):
+        if name != "help":
+            found |= commands(f"{parent} {name}".strip())
+    return found
+
+
+class AlwaysSucceeds(BaseHTTPRequestHandler):
+    def respond(self):
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.send_response(200)
+        self.send_header("Content-Type", "application/json")
+        self.send_header("Content-Length", "2")
+        self.send_header("Connection", "close")
+        self.end_headers()
+        self.wfile.write(b"{}")
+
+    do_GET = do_POST = do_PUT = do_DELETE = respond
+
+    def log_message(self, *_):
+        pass
+
+
+@pytest.fixture(scope="module")
+def wrong_server():
+    with ThreadingHTTPServer(("127.0.0.1", 0), AlwaysSucceeds) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield f"http://127.0.0.1:{server.server_port}"
+        server.shutdown()
+
+
+def test_every_command_is_classified():
+    assert sorted(commands()) == sorted([*LOCAL, *WITHOUT_DATA, *ASKING, *HARMLESS])
+    assert {name for name, flags in commands().items() if "--yes" in flags} == set(ASKING)
+
+
+def test_every_command_has_the_common_flags():
+    for name, flags in commands().items():
+        assert name not in CLIENTS or flags >= CONNECTION_FLAGS, name
+        assert name in WITHOUT_DATA or "--output" in flags, name
+
+
+def test_a_mistake_in_the_command_line_is_reported_as_json():
+    for name in [*LOCAL, *CLIENTS]:
+        done = run(*name.split(), "-o", "json", "--no-such-flag")
+        assert done.returncode == 2, name
+        assert "--no-such-flag" in json.loads(done.stderr)["error"], name
+
+
+@pytest.mark.parametrize("name", CLIENTS)
+def test_a_wrong_server_is_named_in_the_error(name, wrong_server, tmp_path):
+    (tmp_path / "resources.toml").write_text("[queues.jobs]\n")
+    (tmp_path / "plan.toml").write_text('[[fault]]\nname = "a"\ninject = "true"\nheal = "true"\n')
+    key = {"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test"}
+    options = {"env": environment_of_user(tmp_path, **key), "cwd": tmp_path}
+    arguments = CLIENTS[name].format(url=wrong_server, backup=BACKUP).split()
+    for flags in (["--admin"], ["--endpoint-url"], ["--admin", "--endpoint-url"]):
+        if name == "chaos" and "--endpoint-url" not in flags:
+            continue
+        # Connection flags may precede the command, and every command accepts --yes.
+        addresses = [f"{flag}={wrong_server}" for flag in flags]
+        done = run(*addresses, *name.split(), "--yes", "-o", "json", *arguments, **options)
+        assert done.returncode != 0, (flags, done.stdout)
+        last_line = (done.stderr.strip() or done.stdout).splitlines()[-1]
+        assert wrong_server.removeprefix("http://") in json.loads(last_line)["error"], flags
