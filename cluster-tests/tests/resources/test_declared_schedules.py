@@ -127,6 +127,10 @@ def test_a_user_without_scheduler_permissions_can_export_and_apply(user):
     assert "no schedules were exported" in result.stderr
     assert limited.apply(result.stdout) == []
     assert limited.run("export", "--no-schedules").stderr == ""
+    (user.home / "named.toml").write_text('name = "shop"\n[queues.a]')
+    unchecked = limited.run("apply", "--check", "named.toml")
+    assert unchecked.returncode == 2
+    assert "may have more than the file says" in unchecked.stderr
 
 
 def test_export_reads_each_schedule_if_the_list_has_no_expressions(tmp_path):

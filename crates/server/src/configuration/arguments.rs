@@ -61,7 +61,7 @@ pub(crate) struct ServeArguments {
     #[arg(long, env = "SQUORUM_NAME", value_name = "NAME")]
     pub(super) name: Option<String>,
 
-    /// File that declares queues, topics, mappings, schedules and roles, in TOML or JSON
+    /// File that declares queues, topics, mappings, schedules, roles and users, in TOML or JSON
     ///
     /// The node creates those that are missing before it reports that it is ready. It never changes
     /// or deletes a resource that exists.

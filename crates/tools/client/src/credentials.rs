@@ -216,6 +216,12 @@ pub fn endpoint_address(url: &str) -> Option<Address> {
     Address::parse(url, |is_encrypted| if is_encrypted { 443 } else { 80 })
 }
 
+/// Returns the scheme, the host and the port of a URL that may have a path.
+pub(crate) fn origin_of(url: &str) -> Option<Address> {
+    let parts = Vec::from_iter(url.split('/').take(3));
+    endpoint_address(&parts.join("/"))
+}
+
 fn profile_setting(key: &str) -> Option<String> {
     Profiles::select(selected_profile())
         .ok()?

@@ -27,6 +27,7 @@ mod error;
 pub mod output;
 pub mod paths;
 pub mod policy;
+mod probe;
 pub mod progress;
 pub mod reference;
 mod runtime;

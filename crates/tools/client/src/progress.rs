@@ -1,4 +1,4 @@
-//! Reports the progress of a command that works through many messages.
+//! Reports the progress of a command that does a lot of work.
 
 use std::time::{Duration, Instant};
 
@@ -14,12 +14,17 @@ const LINE_INTERVAL: Duration = Duration::from_secs(10);
 pub struct Progress {
     bar: ProgressBar,
     verb: &'static str,
+    noun: &'static str,
     reported_at: Instant,
 }
 
 impl Progress {
     /// `verb` precedes the count, as in "Moved 5 of 8 messages".
     pub fn new(verb: &'static str) -> Progress {
+        Progress::counting(verb, "messages")
+    }
+
+    pub fn counting(verb: &'static str, noun: &'static str) -> Progress {
         let bar = ProgressBar::no_length();
         if let Ok(style) = ProgressStyle::with_template("{msg} {wide_bar}") {
             bar.set_style(style);
@@ -27,6 +32,7 @@ impl Progress {
         Progress {
             bar,
             verb,
+            noun,
             reported_at: Instant::now(),
         }
     }
@@ -34,8 +40,8 @@ impl Progress {
     pub fn set(&mut self, done: u64, total: Option<u64>) {
         let total = total.map(|total| total.max(done));
         let text = match total {
-            Some(total) => format!("{} {done} of {total} messages", self.verb),
-            None => format!("{} {done} messages", self.verb),
+            Some(total) => format!("{} {done} of {total} {}", self.verb, self.noun),
+            None => format!("{} {done} {}", self.verb, self.noun),
         };
         if self.bar.is_hidden() && self.reported_at.elapsed() >= LINE_INTERVAL {
             self.reported_at = Instant::now();

@@ -7,7 +7,7 @@ use squorum_types::{AccountId, QueueName, Region};
 use thiserror::Error;
 
 use crate::Address;
-use crate::connection::probe::origin_of;
+use crate::credentials::origin_of;
 
 const TOPIC_NAME_BYTES_MAX: usize = 256;
 const SCHEDULE_NAME_BYTES_MAX: usize = 64;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 use squorum_client::aws::Client;
 use squorum_client::controls::is_ended_pause;
+use squorum_client::progress::Progress;
 use squorum_functions::mask_secrets;
 use squorum_schedules::DEFAULT_GROUP;
 use squorum_types::controls::{Control, PREFIX};
@@ -51,7 +52,7 @@ pub struct Export {
 pub async fn export(client: &Client, options: ExportOptions) -> Result<Export, RequestFailed> {
     let mut export = Export::default();
     let urls = queues::queue_urls(client).await?;
-    let mut progress = crate::progress::reporter("Read", urls.len(), "queues");
+    let mut progress = Progress::counting("Read", "queues");
     for batch in Vec::from_iter(&urls).chunks(PROGRESS_STEP) {
         let reads = batch
             .iter()
@@ -60,7 +61,7 @@ pub async fn export(client: &Client, options: ExportOptions) -> Result<Export, R
         for ((name, _), queue) in batch.iter().zip(read_all(reads).await?) {
             queues.extend(queue.map(|it| ((*name).clone(), portable(Kind::Queue, &it.arn, &it))));
         }
-        progress(queues.len());
+        progress.set(queues.len() as u64, Some(urls.len() as u64));
     }
     if options.topics {
         for (name, arn) in export.unless_missing("SNS", "topics", topics::arns(client).await)? {

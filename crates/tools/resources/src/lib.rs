@@ -21,7 +21,6 @@ pub mod file;
 pub mod model;
 mod plan;
 mod policy;
-mod progress;
 mod remote;
 mod scope;
 

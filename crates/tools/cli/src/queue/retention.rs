@@ -91,7 +91,7 @@ pub(super) fn prepare_dead_letter_queue(
         check_pairing(&queue.name, source, &target.name, kept)
     };
     let is_paired = dead_letter_queue(&before).as_ref() == Some(&target);
-    judge(check(&after), is_paired && check(&before).is_err())
+    refuse_if_new(check(&after), is_paired && check(&before).is_err())
 }
 
 /// Checks the pairings in which `queue` is the dead-letter queue, if `changes` sets its retention.
@@ -108,13 +108,13 @@ pub(super) fn check_sources(
         let source = queue.neighbor(connection, &name)?;
         let source = seconds(&settings(connection, &source)?).unwrap_or(DEFAULT_SECONDS);
         let check = |kept| check_pairing(&name, source, &queue.name, kept);
-        judge(check(new), check(old).is_err())?;
+        refuse_if_new(check(new), check(old).is_err())?;
     }
     Ok(())
 }
 
 /// Refuses a new problem, and reports one that existed before the command.
-fn judge(result: Result<(), String>, existed: bool) -> Result<(), RequestError> {
+fn refuse_if_new(result: Result<(), String>, existed: bool) -> Result<(), RequestError> {
     match result {
         Err(problem) if existed => complain(format!("squorum: warning: {problem}")),
         result => result.map_err(RequestError::Other)?,

@@ -1,5 +1,6 @@
 #![allow(clippy::unwrap_used)]
 
+use clap::FromArgMatches;
 use serde_json::{Value, json};
 use squorum_admin_api::status::{Finding, NodeState};
 use squorum_admin_api::{PartitionLocation, QueueLocation};
@@ -135,14 +136,11 @@ fn a_node_that_is_waiting_for_its_seeds_has_no_tables() {
 /// Runs the command against a server that sends `response`.
 fn report_for(response: &str, output: Output) -> (String, Condition) {
     let (admin, server) = serve(&[response]);
-    let arguments = StatusArguments {
-        all: false,
-        admin,
-        format: OutputArguments { output },
-        queue: None,
-        scope: ScopeArguments::default(),
-    };
-    let result = report(&arguments);
+    let command = StatusArguments::augment_args(clap::Command::new("status"));
+    let mut arguments =
+        StatusArguments::from_arg_matches(&command.get_matches_from(["status"])).unwrap();
+    arguments.format.output = output;
+    let result = report(&admin, &arguments);
     assert_eq!(server.join().unwrap(), ["GET /status HTTP/1.1"]);
     result
 }

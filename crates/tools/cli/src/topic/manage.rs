@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use clap::Args;
 use serde_json::json;
 use squorum_admin_api::topics::{SubscriptionDetails, TopicDetails};
-use squorum_client::RequestError;
 use squorum_client::confirm::ConfirmArguments;
 use squorum_client::output::{Output, count};
 use squorum_client::reference::Kind;
 use squorum_client::transport::TIMEOUT;
+use squorum_client::{RequestError, policy};
 
 use crate::connection::Connection;
 use crate::input::parse_pair;
@@ -125,6 +125,9 @@ pub(super) fn create(
     output: Output,
 ) -> Result<String, RequestError> {
     let topic = arguments.topic.resolve(connection)?;
+    for (_, text) in arguments.attributes.iter().filter(|it| it.0 == "Policy") {
+        policy::check(text, Kind::Topic).map_err(RequestError::Other)?;
+    }
     let switches = [
         ("FifoTopic", topic.is_fifo()),
         (

@@ -16,8 +16,8 @@ use squorum_admin_api::{OWNER_HEADER, SERVICE};
 use squorum_aws_client::variable;
 
 use self::owner::read_owner_token;
-use crate::connection::probe::check_origin;
 use crate::credentials::{CredentialsError, Signer, configured_endpoint, endpoint_address, sign};
+use crate::probe::check_origin;
 use crate::reference::Reference;
 use crate::transport::{NodeResponse, TIMEOUT, TlsArguments, exchange, while_throttled};
 use crate::{Address, RequestError};

@@ -224,7 +224,8 @@ impl Network {
                 Service::Lambda => lambda,
                 Service::Scheduler => scheduler,
                 Service::Iam | Service::Sts if addresses::aws_region(sqs).is_some() => {
-                    let problem = "roles cannot be applied to AWS; move them to a separate file";
+                    let problem =
+                        "roles and users cannot be applied to AWS; move them to a separate file";
                     return Err(CallError::Setup(problem.to_owned()));
                 }
                 Service::Sqs | Service::Iam | Service::Sts => sqs,

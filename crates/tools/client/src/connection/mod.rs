@@ -1,14 +1,6 @@
 //! The flags and variables that select a cluster, which every command shares.
-//!
-//! ```text
-//! ConnectionArguments   reads the flags and the variables
-//!    │
-//! locate                chooses the address of a port
-//! probe                 asks a server which cluster it belongs to
-//! ```
 
 mod locate;
-pub(crate) mod probe;
 
 use std::path::PathBuf;
 use std::sync::OnceLock;
@@ -20,7 +12,7 @@ use crate::admin::AdminClient;
 use crate::credentials::{ca_bundle, configured_endpoint};
 use crate::reference::Reference;
 use crate::transport::{CONNECTION_HEADING, TlsArguments};
-use crate::{Address, RequestError};
+use crate::{Address, RequestError, probe};
 
 pub const ADMIN_VARIABLE: &str = "SQUORUM_ADMIN";
 

@@ -9,6 +9,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use squorum_client::confirm::ConfirmArguments;
 use squorum_client::output::{Output, OutputArguments, complain, count, report_error};
+use squorum_client::progress::Progress;
 use squorum_client::signals::on_stop;
 use squorum_types::printable::line;
 
@@ -59,7 +60,7 @@ pub struct Arguments {
     connection: Connection,
 }
 
-/// What the command has found. After an error, it holds only what was done.
+/// The findings of the command. After an error, it holds only what was done.
 #[derive(Default)]
 struct Outcome {
     scope: Option<Scope>,
@@ -121,10 +122,11 @@ impl Arguments {
         let loss = || Ok(outcome.loss.clone());
         self.confirm.ask(&self.connection.common, "yes", loss)?;
         let total = changes.len() + if self.prune { undeclared.len() } else { 0 };
-        let mut progress = crate::progress::reporter("Made", total, "changes");
+        let mut progress = Progress::counting("Made", "changes");
         let mut record = |result: Result<(), crate::RequestFailed>, kind, name: &str| {
             result.map_err(|error| format!("cannot apply {kind} {}: {error}\nThe remaining changes were not made. Fix the cause and apply the file again.", line(name)))?;
-            progress(DONE.fetch_add(1, Ordering::Relaxed) + 1);
+            let done = DONE.fetch_add(1, Ordering::Relaxed) + 1;
+            progress.set(done as u64, Some(total as u64));
             Ok::<_, String>(())
         };
         // A confirmation request that fails must not keep access from being revoked.
@@ -189,6 +191,10 @@ impl Arguments {
         }
         let undeclared = Box::pin(target.undeclared()).await;
         outcome.undeclared = undeclared.map_err(ApplyError::Read)?;
+        let unchecked = target.warnings.iter().find(|it| it.starts_with(UNCHECKED));
+        if let Some(warning) = unchecked.filter(|_| self.check && resources.name.is_some()) {
+            return Err(warning.clone().into());
+        }
         let pruned = outcome.undeclared.iter().filter(|_| self.prune);
         losses.extend(pruned.map(Undeclared::to_string));
         outcome.loss = (!losses.is_empty()).then(|| line(&losses.join("; ")).into_owned());

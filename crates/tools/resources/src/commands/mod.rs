@@ -17,7 +17,7 @@ use squorum_types::Region;
 pub enum Command {
     /// Create and update the queues, topics, mappings, schedules, users and roles that a file declares
     ///
-    /// What the endpoint has beyond the file is listed, and only --prune removes it. If the file has a
+    /// Anything that the file does not state is listed, and only --prune removes it. If the file has a
     /// mistake, nothing is applied. The exit status is 1 if --check finds a difference, and 2 after an
     /// error. The endpoint can be Squorum, Amazon SQS or an emulator.
     Apply(apply::Arguments),
@@ -74,7 +74,7 @@ impl Connection {
             ca: self.common.ca_file(),
             ..ClientOptions::new(endpoint.map_err(|error| CallError::Setup(error.to_string()))?)
         };
-        Client::connect(options).await
+        Ok(Client::connect(options).await?.checking_policies())
     }
 }
 

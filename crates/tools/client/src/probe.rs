@@ -7,7 +7,7 @@ use http::header::HOST;
 use squorum_admin_api::identity::{LIVE_PATH, NodeIdentity};
 
 use crate::aws::is_amazon;
-use crate::credentials::endpoint_address;
+use crate::credentials::origin_of;
 use crate::transport::{NodeResponse, TIMEOUT, TlsArguments, exchange};
 use crate::{Address, RequestError};
 
@@ -29,7 +29,7 @@ fn ask(
 }
 
 /// Returns `None` unless a running Squorum node answers.
-pub(super) fn identify(address: &Address, tls: &TlsArguments) -> Option<NodeIdentity> {
+pub(crate) fn identify(address: &Address, tls: &TlsArguments) -> Option<NodeIdentity> {
     if is_amazon(address) {
         return None;
     }
@@ -37,7 +37,7 @@ pub(super) fn identify(address: &Address, tls: &TlsArguments) -> Option<NodeIden
 }
 
 /// Fails if the server is unreachable, or if it reports success with a response that is not ours.
-pub(super) fn verify(address: &Address, tls: &TlsArguments) -> Result<(), RequestError> {
+pub(crate) fn verify(address: &Address, tls: &TlsArguments) -> Result<(), RequestError> {
     let response = ask(address, tls, TIMEOUT)?;
     if (200..300).contains(&response.status) && response.body != "live\n" {
         return Err(RequestError::NotSquorum(address.clone()));
@@ -45,7 +45,7 @@ pub(super) fn verify(address: &Address, tls: &TlsArguments) -> Result<(), Reques
     Ok(())
 }
 
-pub(super) fn describe(address: &Address, tls: &TlsArguments) -> String {
+pub(crate) fn describe(address: &Address, tls: &TlsArguments) -> String {
     match identify(address, tls) {
         Some(node) => format!("the cluster {} at {address}", node.cluster),
         None => format!("the server at {address}"),
@@ -74,10 +74,4 @@ pub(crate) fn check_origin(
          cluster, set --endpoint-url {origin}, or give only the queue's name to use this one",
         describe(cluster, tls)
     )))
-}
-
-/// Returns the scheme, the host and the port of a URL that may have a path.
-pub(crate) fn origin_of(url: &str) -> Option<Address> {
-    let parts = Vec::from_iter(url.split('/').take(3));
-    endpoint_address(&parts.join("/"))
 }
