@@ -25,7 +25,7 @@ enum FunctionCommand {
     ///
     /// This starts COMMAND, serves Lambda's Runtime API to it on the loopback interface, and invokes
     /// it with batches of messages. It needs no event source mapping and no settings on the nodes.
-    Run(squorum_function_runner::Arguments),
+    Run(Box<squorum_function_runner::Arguments>),
 }
 
 impl FunctionArguments {

@@ -154,26 +154,12 @@ async fn serve(
         }
     };
 
-    let (gateway, public_url) = (Arc::clone(node.gateway()), configuration.public_url.clone());
     let pipeline = open_pipeline(configuration, &node, directory.node_id(&*entropy)?)?;
     let audit = pipeline.audit().clone();
     owner.set(directory.new_owner_token(&*entropy)?);
     let ingress = ingress(configuration.ingress.clone())?;
-    let (limits, shared) = (configuration.sqs_port_limits(), Arc::clone(&pipeline));
-    let server = Server::bind(ingress, limits, public_url, gateway, shared, entropy).await;
-    let (server, url) = (
-        server.context("--listen")?,
-        configuration.public_url.clone(),
-    );
-    let running = Running::new(
-        node.clone(),
-        &server,
-        pipeline,
-        state.port.local_address().port(),
-        url,
-    );
-    let server =
-        server.with_health_check(move || is_ready(state.clone()), running.identity.clone());
+    let sqs_port = bind_sqs(ingress, configuration, &node, pipeline, entropy, state);
+    let (server, running) = sqs_port.await?;
     let data_directory = directory.path().to_owned();
     if let Some(lost) = directory.replaced()? {
         raft.spawn(storage::delete_quarantined(node.clone(), lost, directory));
@@ -210,6 +196,26 @@ fn open_pipeline(
     Ok(Arc::new(
         pipeline.with_options(configuration.pipeline_options()?),
     ))
+}
+
+async fn bind_sqs(
+    ingress: Ingress,
+    configuration: &Configuration,
+    node: &Arc<ManagedNode>,
+    pipeline: Arc<Pipeline>,
+    entropy: Arc<dyn Entropy>,
+    state: AdminState,
+) -> anyhow::Result<(Server, Running)> {
+    let (limits, url) = (configuration.sqs_port_limits(), &configuration.public_url);
+    let (gateway, shared) = (Arc::clone(node.gateway()), Arc::clone(&pipeline));
+    let server = Server::bind(ingress, limits, url.clone(), gateway, shared, entropy).await;
+    let (server, admin_port) = (
+        server.context("--listen")?,
+        state.port.local_address().port(),
+    );
+    let running = Running::new(Arc::clone(node), &server, pipeline, admin_port, url.clone());
+    let (is_ready, identity) = (move || is_ready(state.clone()), running.identity.clone());
+    Ok((server.with_health_check(is_ready, identity), running))
 }
 
 async fn is_ready(state: AdminState) -> bool {
