@@ -27,6 +27,7 @@ def proxy(endpoint: str, hook: Hook) -> Iterator[str]:
             encoded = json.dumps(output).encode()
             with contextlib.suppress(ConnectionError):
                 self.send_response(status)
+                self.send_header("Content-Type", "application/x-amz-json-1.0")
                 self.send_header("Content-Length", str(len(encoded)))
                 self.send_header("Connection", "close")
                 self.end_headers()
