@@ -1,30 +1,22 @@
-//! Shows the progress of a migration on standard error. The bar appears only on a terminal, and an
-//! occasional line replaces it elsewhere.
+//! Shows the progress of a migration on standard error.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::time::Duration;
 
-use indicatif::{ProgressBar, ProgressStyle};
 use squorum_client::output::{complain, count};
+use squorum_client::progress::Progress as Bar;
 use squorum_types::printable::line;
 
 use crate::queue::Counts;
 use crate::report::{QueueReport, State};
 
-const LINE_INTERVAL_SECONDS: u64 = 10;
-const TEMPLATE: &str =
-    "{spinner} [{bar:30}] {human_pos}/{human_len} messages, {elapsed} {wide_msg}";
-
 pub(crate) struct Progress {
-    bar: ProgressBar,
+    bar: RefCell<Bar>,
     /// Each queue's share of the bar.
     shares: RefCell<BTreeMap<String, Share>>,
-    quiet_period_seconds: u32,
-    lines: Cell<u64>,
 }
 
-#[derive(Clone, Copy, Default)]
+#[derive(Default)]
 struct Share {
     moved: u64,
     expected: u64,
@@ -33,47 +25,27 @@ struct Share {
 
 impl Progress {
     pub(crate) fn start(quiet_period_seconds: u32) -> Progress {
-        let style = ProgressStyle::with_template(TEMPLATE);
-        let style = style.unwrap_or_else(|_| ProgressStyle::default_bar());
-        let bar = ProgressBar::new(0).with_style(style.progress_chars("=> "));
-        bar.enable_steady_tick(Duration::from_millis(200));
+        if quiet_period_seconds > 0 {
+            complain(format!(
+                "each source queue must stay empty for {quiet_period_seconds} s before it is finished"
+            ));
+        }
         Progress {
-            bar,
+            bar: RefCell::new(Bar::new("Moved")),
             shares: RefCell::default(),
-            quiet_period_seconds,
-            lines: Cell::new(0),
         }
     }
 
     pub(crate) fn update(&self, report: &QueueReport) {
         let mut shares = self.shares.borrow_mut();
         let share = shares.entry(report.name.clone()).or_default();
-        let expected = match share.remaining == report.remaining {
-            true => share.expected.max(report.moved),
-            false => report.moved.saturating_add(report.remaining.total()),
-        };
-        let others = self
-            .bar
-            .length()
-            .unwrap_or(0)
-            .saturating_sub(share.expected);
-        self.bar.set_length(others.saturating_add(expected));
-        self.bar.inc(report.moved - share.moved);
-        *share = Share {
-            moved: report.moved,
-            expected,
-            remaining: report.remaining,
-        };
-        self.bar
-            .set_message(match self.bar.length() == Some(self.bar.position()) {
-                true => format!("confirming empty for {} s", self.quiet_period_seconds),
-                false => String::new(),
-            });
-        let due = self.bar.elapsed().as_secs() / LINE_INTERVAL_SECONDS;
-        if self.bar.is_hidden() && self.lines.replace(due) < due {
-            let (moved, total) = (self.bar.position(), self.bar.length().unwrap_or(0));
-            self.note(&format!("moved {moved} of {total} messages"));
+        if share.remaining != report.remaining {
+            share.expected = report.moved.saturating_add(report.remaining.total());
         }
+        (share.moved, share.remaining) = (report.moved, report.remaining);
+        let sum = |part: fn(&Share) -> u64| shares.values().map(part).fold(0, u64::saturating_add);
+        let total = sum(|it| it.expected.max(it.moved));
+        self.bar.borrow_mut().set(sum(|it| it.moved), Some(total));
     }
 
     pub(crate) fn waiting(&self, name: &str, counts: Counts) {
@@ -95,12 +67,8 @@ impl Progress {
     }
 
     pub(crate) fn note(&self, text: &str) {
-        self.bar.suspend(|| complain(line(text)));
-    }
-}
-
-impl Drop for Progress {
-    fn drop(&mut self) {
-        self.bar.finish_and_clear();
+        // Dropping the bar erases it. The next update draws the new one below the note.
+        self.bar.replace(Bar::new("Moved"));
+        complain(line(text));
     }
 }
