@@ -23,7 +23,7 @@ const QUIET_PERIOD: Duration = Duration::from_secs(3);
 pub(super) struct Cluster<'a> {
     pub(super) admin: &'a AdminClient,
     progress: &'a dyn Progress,
-    /// Whether the node has ever responded. Until then, a connection error is not retried, because
+    /// Whether the node has ever responded. Until then, an invalid response is not retried, because
     /// the URL is probably wrong.
     has_responded: AtomicBool,
 }
@@ -85,8 +85,8 @@ impl<'a> Cluster<'a> {
             RequestError::Connect(..)
             | RequestError::Tls(..)
             | RequestError::TimedOut(..)
-            | RequestError::ConnectionLost(..)
-            | RequestError::InvalidResponse(..) => self.has_responded.load(Ordering::Relaxed),
+            | RequestError::ConnectionLost(..) => true,
+            RequestError::InvalidResponse(..) => self.has_responded.load(Ordering::Relaxed),
             _ => false,
         }
     }
