@@ -444,6 +444,7 @@ fn schedules() -> Vec<Route> {
             .details("The body is `{}`. Status 200 means that the message has been enqueued, and 409 \
                 that the run failed and nothing was sent. After status 503, the outcome is unknown.")
             .parameters(SCHEDULE)
+            .request_type("application/json")
             .response::<ScheduleSummary>(),
     ]
 }
