@@ -109,6 +109,7 @@ def test_a_backup_is_created_checked_and_restored(filled, make_node, tmp_path):
 @pytest.mark.documented(
     "squorum serve --data-dir drill",
     "export SQUORUM_ADMIN=http://localhost:19325",
+    "export SQUORUM_DATA_DIR=drill",
     "until squorum health",
     "squorum queue list",
     "kill $!",
