@@ -30,6 +30,7 @@ pub fn exit_with_advice(advice: impl Display + Send + 'static) -> Result<(), Req
 pub fn on_stop(react: impl FnOnce(u8) + Send + 'static) -> io::Result<()> {
     let mut builder = tokio::runtime::Builder::new_current_thread();
     let runtime = builder.enable_all().build()?;
+    let handles_hangup = !ignores_hangup();
     let (mut hangup, mut interrupt, mut terminate) = {
         let _context = runtime.enter();
         (
@@ -40,7 +41,7 @@ pub fn on_stop(react: impl FnOnce(u8) + Send + 'static) -> io::Result<()> {
     };
     let wait = async move {
         tokio::select! {
-            _ = hangup.recv() => 129,
+            _ = hangup.recv(), if handles_hangup => 129,
             _ = interrupt.recv() => 130,
             _ = terminate.recv() => 143,
         }
@@ -50,4 +51,12 @@ pub fn on_stop(react: impl FnOnce(u8) + Send + 'static) -> io::Result<()> {
         react(*RECEIVED.get_or_init(|| code));
     })?;
     Ok(())
+}
+
+/// Returns `true` if the process runs under `nohup`. Call it before installing a handler.
+pub fn ignores_hangup() -> bool {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
+    // SIGHUP is signal 1, which has the lowest bit.
+    u64::from_str_radix(mask.unwrap_or_default().trim(), 16).is_ok_and(|mask| mask & 1 != 0)
 }

@@ -1,5 +1,6 @@
 use std::io;
 
+use squorum_client::signals::ignores_hangup;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
@@ -45,11 +46,4 @@ impl Interrupt {
             value = future => Some(value),
         }
     }
-}
-
-fn ignores_hangup() -> bool {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    // SIGHUP is signal 1, which has the lowest bit.
-    u64::from_str_radix(mask.unwrap_or_default().trim(), 16).is_ok_and(|mask| mask & 1 != 0)
 }
