@@ -117,5 +117,5 @@ def test_the_admin_flag_is_accepted_in_any_position(own_node):
         for position in range(len(words) + 1):
             done = squorum(*words[:position], *admin, *words[position:])
             assert (done.returncode, done.stderr) == (0, ""), (words, position)
-    for command in ("config", "bench"):
+    for command in ("config", "serve"):
         assert "unexpected argument '--admin'" in squorum(*admin, command).stderr

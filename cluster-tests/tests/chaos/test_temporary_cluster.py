@@ -1,5 +1,6 @@
 """`squorum chaos` with its own cluster, with and without an application."""
 
+import json
 import os
 import re
 import shutil
@@ -142,5 +143,5 @@ def test_an_application_gets_no_real_credentials_and_must_connect(tmp_path):
 def test_mistakes_are_reported_before_a_cluster_starts(tmp_path, arguments, message):
     with Chaos(tmp_path, *arguments.split()) as chaos:
         assert chaos.process.wait(60) == 2
-    assert message in chaos.log
+    assert message in json.loads(chaos.log)["error"]
     assert "Starting" not in chaos.log

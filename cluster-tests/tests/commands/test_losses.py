@@ -3,9 +3,11 @@
 import json
 import re
 import signal
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from squorum_tests.nodes.shell import Shell
 from squorum_tests.programs.background import wait_for
 
 FOURTEEN_DAYS = "1209600"
@@ -44,7 +46,30 @@ def test_a_retention_period_that_keeps_every_message_needs_none(shell, queue):
 def test_an_empty_queue_with_a_subscription_needs_confirmation(shell, queue, topic):
     jobs = queue()
     shell.run("topic", "subscribe", topic.arn, jobs.name)
-    assert "leave 1 subscription without its queue" in shell.error("queue", "delete", jobs.name)
+    assert "leave 1 subscription without a queue" in shell.error("queue", "delete", jobs.name)
+
+
+def test_the_target_of_a_schedule_needs_confirmation(own_node, shell):
+    shell = Shell(shell.home, own_node, shell.variables)
+    for kind in ("queue", "topic"):
+        shell.run(kind, "create", "target")
+        shell.run("schedule", "create", kind, "--in", "30d", f"--{kind}", "target")
+        assert "leave 1 schedule without a target" in shell.error(kind, "delete", "target")
+
+
+def test_a_scheduled_message_can_outlive_a_long_retention_period(shell, queue):
+    jobs, due = queue(), datetime.now(UTC) + timedelta(days=3)
+    attribute = f"squorum.deliver-at={due:%Y-%m-%dT%H:%M:%SZ}"
+    shell.run("queue", "send", jobs.name, "body", "--attribute", attribute)
+    error = shell.error("queue", "set", jobs.name, "--retention", "2d")
+    assert re.search(r"within 2d0h of being sent .* 1 delayed", error)
+
+
+def test_a_failed_create_leaves_no_dead_letter_queue(shell, queue, unique):
+    dead = unique()
+    shell.error("queue", "create", queue().name, "--dead-letter-queue", dead)
+    assert ".fifo" in shell.error("queue", "create", unique(".fifo"), "--dead-letter-queue", dead)
+    assert "does not exist" in shell.error("queue", "show", dead)
 
 
 @pytest.mark.parametrize("suffix", ["", ".fifo"])

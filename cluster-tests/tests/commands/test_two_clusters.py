@@ -57,6 +57,14 @@ def test_variables_must_agree_and_a_flag_overrides_both(shell, staging, queue):
         error = mixed.error(*command, code=code)
         assert "SQUORUM_ADMIN names the cluster" in error
         assert "AWS_ENDPOINT_URL names the cluster" in error
+    both = f"{shell.node.endpoint},{staging.node.endpoint}"
+    purge = ("queue", "purge", jobs.name, "--yes")
+    assert "names the cluster" in shell.error(*purge, "--endpoint-url", both)
+    assert "_SNS names" in shell.having(AWS_ENDPOINT_URL_SNS=staging.node.endpoint).error(*purge)
+    config = shell.home / "config"
+    config.write_text(f"[profile staging]\nendpoint_url = {staging.node.endpoint}\n")
+    other = shell.having(AWS_CONFIG_FILE=str(config), AWS_ENDPOINT_URL=shell.node.endpoint)
+    assert jobs.name not in other.outputs("queue", "list", "--profile", "staging")[0]
     assert jobs.counters() == (1, 0, 0)
     assert jobs.name in mixed.run("export", "--admin", admin_url(shell.node))
     assert jobs.name not in mixed.run("queue", "list", "--endpoint-url", staging.node.endpoint)

@@ -5,11 +5,16 @@ import re
 from squorum_tests.repository import ROOT
 
 # Commands that ask for confirmation although they keep every message.
-KEEP_MESSAGES = {"squorum cluster set", "squorum message release", "squorum message redrive"}
+KEEP_MESSAGES = {
+    "squorum cluster set",
+    "squorum message release",
+    "squorum message redrive",
+    "squorum user remove",
+    "squorum user remove-key",
+}
 # These lose messages but do not ask for confirmation.
 UNCONFIRMED = {
     "squorum backup salvage",
-    "squorum backup restore",
     "squorum message resend --delete",
     "--accept-loss",
 }

@@ -175,7 +175,7 @@ def test_methods_and_paths_that_are_no_call(node):
         "/000000000000/jobs",
         "/../..",
         "/%00",
-        "/health/live",
+        "/health/ready",
         "/?Action=",
         "*",
     )

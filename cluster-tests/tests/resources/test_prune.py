@@ -25,7 +25,12 @@ def undeclared(user: User, file: str, *flags: str, status: int = 0) -> dict[str,
 def scheduler_role(user: User) -> dict:
     statement = allow("sts:AssumeRole", Principal={"Service": "scheduler.amazonaws.com"})
     del statement["Resource"]
-    return {user.region: {"assume-role-policy": document(statement)}}
+    return {
+        user.region: {
+            "assume-role-policy": document(statement),
+            "policy": document(allow("sqs:SendMessage")),
+        }
+    }
 
 
 def test_what_leaves_the_file_is_a_difference_that_only_prune_removes(user, web_server):

@@ -4,7 +4,7 @@ import type { CauseGroup } from "../../api/types";
 import { addGroups } from "./groups";
 
 function group(id: string, count: number, first_at_ms: number, last_at_ms: number, text = ""): CauseGroup {
-  return { id, kind: "error", text, source: null, count, first_at_ms, last_at_ms };
+  return { id, kind: "error", text, pattern: "", source: null, count, first_at_ms, last_at_ms };
 }
 
 test("the pages of a scan add up, and a group keeps its most recent text", () => {

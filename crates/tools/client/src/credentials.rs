@@ -222,7 +222,7 @@ pub(crate) fn origin_of(url: &str) -> Option<Address> {
     endpoint_address(&parts.join("/"))
 }
 
-fn profile_setting(key: &str) -> Option<String> {
+pub(crate) fn profile_setting(key: &str) -> Option<String> {
     Profiles::select(selected_profile())
         .ok()?
         .get(key)

@@ -5,7 +5,7 @@
 //! | [`aws`] | The client for the SQS, SNS, Lambda, Scheduler, IAM and STS APIs |
 //! | [`admin`] | The client for a node's admin API |
 //! | [`connection`] | The flags and variables that select a cluster |
-//! | [`confirm`] | Asks before a command destroys something |
+//! | [`confirm`], [`dependents`] | Ask before a command destroys something |
 //! | [`transport`] | Single HTTP requests |
 //! | [`credentials`] | The user's credentials, region and CA bundle |
 //! | [`controls`], [`policy`], [`dead_letters`] | Check the settings of a queue |
@@ -23,6 +23,7 @@ pub mod connection;
 pub mod controls;
 pub mod credentials;
 pub mod dead_letters;
+pub mod dependents;
 mod error;
 pub mod output;
 pub mod paths;

@@ -8,6 +8,7 @@ use squorum_admin_api::identity::{LIVE_PATH, NodeIdentity};
 
 use crate::aws::is_amazon;
 use crate::credentials::origin_of;
+use crate::runtime::outside_runtime;
 use crate::transport::{NodeResponse, TIMEOUT, TlsArguments, exchange};
 use crate::{Address, RequestError};
 
@@ -22,10 +23,7 @@ fn ask(
     let request = Request::get(LIVE_PATH).header(HOST, address.authority());
     let request = request.body(Default::default());
     let request = request.map_err(RequestError::other)?;
-    // `exchange` starts a runtime, which a thread that already runs one cannot do.
-    let send = || exchange(address, tls, request, timeout);
-    let result = std::thread::scope(|scope| scope.spawn(send).join());
-    result.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    outside_runtime(|| exchange(address, tls, request, timeout))
 }
 
 /// Returns `None` unless a running Squorum node answers.

@@ -13,3 +13,12 @@ pub fn block_on<T>(future: impl Future<Output = T>) -> io::Result<T> {
     runtime.shutdown_background();
     Ok(output)
 }
+
+/// Runs a function that calls [`block_on`], which a thread of another runtime must not do.
+pub(crate) fn outside_runtime<T: Send>(run: impl FnOnce() -> T + Send) -> T {
+    if tokio::runtime::Handle::try_current().is_err() {
+        return run();
+    }
+    let result = std::thread::scope(|scope| scope.spawn(run).join());
+    result.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+}

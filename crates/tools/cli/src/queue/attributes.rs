@@ -6,9 +6,10 @@ use std::path::PathBuf;
 use clap::Args;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use squorum_client::confirm::ConfirmArguments;
 use squorum_client::output::{Output, complain, count, json_pretty, render};
 use squorum_client::reference::Kind;
-use squorum_client::{RequestError, policy, table};
+use squorum_client::{RequestError, dependents, policy, table};
 
 use crate::connection::Connection;
 use crate::input::{self, parse_pair};
@@ -91,6 +92,12 @@ pub(crate) fn set_policy(
     result.map(drop)
 }
 
+/// Describes the subscriptions that would stop if `policy` replaced the queue's policy.
+pub(super) fn cut_off(connection: &Connection, queue: &Resource, policy: &str) -> Option<String> {
+    let old = document(connection, queue, "Policy").ok()?.to_string();
+    dependents::cut_off(&connection.flags, &queue.arn(), &old, policy)
+}
+
 pub(super) fn show(
     connection: &Connection,
     queue: &QueueNameArguments,
@@ -124,6 +131,9 @@ pub(super) struct PolicyArguments {
     /// Remove the policy
     #[arg(long, conflicts_with = "set")]
     remove: bool,
+
+    #[command(flatten)]
+    confirm: ConfirmArguments,
 }
 
 pub(super) fn policy(
@@ -132,15 +142,22 @@ pub(super) fn policy(
     output: Output,
 ) -> Result<String, RequestError> {
     let queue = arguments.queue.resolve(connection)?;
+    let replace = |text: &str| {
+        let loss = || Ok(cut_off(connection, &queue, text));
+        arguments
+            .confirm
+            .ask(&connection.flags, &queue.name, loss)?;
+        set_policy(connection, &queue, text)
+    };
     if let Some(file) = &arguments.set {
         let text = input::document(file)?;
         policy::check(&text, Kind::Queue).map_err(RequestError::Other)?;
         let policy: Value = serde_json::from_str(&text).map_err(RequestError::other)?;
-        set_policy(connection, &queue, &text)?;
+        replace(&text)?;
         return output.choose(&policy, || format!("Replaced the policy of {queue}."));
     }
     if arguments.remove {
-        set_policy(connection, &queue, "")?;
+        replace("")?;
         return output.choose(&Value::Null, || format!("Removed the policy of {queue}."));
     }
     let policy = document(connection, &queue, "Policy")?;

@@ -76,8 +76,11 @@ pub(super) fn run(
         input["tags"] = json!(tags);
     }
     let existed = exists(connection, &queue) == Some(true);
+    // An existing queue may differ from the flags, and then no dead-letter queue must be created.
+    let create = || connection.sqs::<Value>(&queue, "CreateQueue", &input);
+    let unchanged = existed.then(create).transpose()?;
     retention::prepare_dead_letter_queue(connection, &queue, &attributes, existed)?;
-    let mut result = connection.sqs::<Value>(&queue, "CreateQueue", &input)?;
+    let mut result = unchanged.map_or_else(create, Ok)?;
     // `CreateQueue` neither compares nor changes the controls of an existing queue.
     match controls::check(connection, &queue, &changes) {
         Effect::Missing(names) if existed => {

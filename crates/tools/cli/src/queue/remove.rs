@@ -2,11 +2,9 @@
 
 use clap::Args;
 use serde_json::{Value, json};
-use squorum_admin_api::queues::QueueLinks;
-use squorum_client::RequestError;
 use squorum_client::confirm::ConfirmArguments;
 use squorum_client::output::{Output, count};
-use squorum_client::transport::TIMEOUT;
+use squorum_client::{RequestError, dependents};
 
 use super::attributes::{self, Pairs};
 use super::redrive;
@@ -46,7 +44,12 @@ pub(super) fn delete(
     let queue = arguments.queue.resolve(connection)?;
     arguments.confirm.ask(&connection.flags, &queue.name, || {
         let mut losses = Vec::from_iter(contents(connection, &queue)?);
-        losses.extend(dependents(connection, &queue));
+        let sources = redrive::sources(connection, &queue).unwrap_or_default();
+        losses.extend(dependents::of(
+            &connection.flags,
+            &queue.arn(),
+            sources.len(),
+        ));
         let losses = losses.join(", ");
         Ok((!losses.is_empty()).then(|| format!("delete the queue {queue}, {losses}")))
     })?;
@@ -76,23 +79,4 @@ pub(super) fn contents(
         )),
         _ => Some("whose messages cannot be counted".to_owned()),
     })
-}
-
-/// Describes the queues and subscriptions whose messages would have nowhere to go.
-fn dependents(connection: &Connection, queue: &Resource) -> Vec<String> {
-    let sources = redrive::sources(connection, queue)
-        .unwrap_or_default()
-        .len();
-    let links = (connection.admin()).and_then(|it| it.get(&queue.path("/links"), TIMEOUT));
-    let subscriptions = links.map_or(0, |it: QueueLinks| {
-        it.subscriptions.len() + it.dead_letter_subscriptions.len()
-    });
-    let groups = [
-        (sources, "queue", "a dead-letter queue"),
-        (subscriptions, "subscription", "its queue"),
-    ];
-    let affected = groups.into_iter().filter(|group| group.0 > 0);
-    let describe =
-        |(number, noun, what)| format!("and leave {} without {what}", count(number, noun));
-    affected.map(describe).collect()
 }

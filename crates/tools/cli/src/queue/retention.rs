@@ -48,15 +48,16 @@ pub(super) fn loss(
         return Ok(None);
     }
     let summary = (connection.admin()).and_then(|it| it.get(&queue.path(""), TIMEOUT));
+    // A scheduled message that is young now may be too old when it is due.
     let oldest = summary.ok().and_then(|it: QueueSummary| {
-        (it.oldest_age_seconds).filter(|_| it.uncounted_shards.is_none())
+        (it.oldest_age_seconds).filter(|_| it.uncounted_shards.is_none() && it.delayed == 0)
     });
     if oldest.is_some_and(|age| age + MARGIN_SECONDS < new.into()) {
         return Ok(None);
     }
-    let limit = duration(new.into());
+    let limit = duration(u64::from(new) * 1000);
     Ok(remove::contents(connection, queue)?.map(|contents| {
-        format!("delete the messages that are older than {limit} in the queue {queue}, {contents}")
+        format!("delete the messages that are not consumed within {limit} of being sent in the queue {queue}, {contents}")
     }))
 }
 
@@ -73,12 +74,18 @@ pub(super) fn prepare_dead_letter_queue(
         before = settings(connection, queue)?;
     }
     let after = Pairs::from_iter(before.clone().into_iter().chain(changes.clone()));
-    // The node explains why a queue of another type, account or region cannot be used.
-    let Some(target) = dead_letter_queue(&after).filter(|it| {
-        (it.is_fifo(), &it.account, &it.region) == (queue.is_fifo(), &queue.account, &queue.region)
-    }) else {
+    // The node explains why a queue of another account or region cannot be used.
+    let target = dead_letter_queue(&after);
+    let Some(target) =
+        target.filter(|it| (&it.account, &it.region) == (&queue.account, &queue.region))
+    else {
         return Ok(());
     };
+    if target.is_fifo() != queue.is_fifo() {
+        return Err(RequestError::Other(format!(
+            "{queue} and its dead-letter queue {target} must both have names that end in .fifo, or neither"
+        )));
+    }
     if create::exists(connection, &target) == Some(false) {
         if changes.contains_key("RedrivePolicy") {
             create_dead_letter_queue(connection, &target)?;

@@ -188,7 +188,12 @@ pub(super) fn run(
         let problem = "no attribute was given; run `squorum queue set --help` to see the flags";
         return Err(RequestError::other(problem));
     }
-    let loss = || retention::loss(connection, &queue, &changes);
+    let loss = || {
+        let mut losses = Vec::from_iter(retention::loss(connection, &queue, &changes)?);
+        let policy = changes.get("Policy");
+        losses.extend(policy.and_then(|it| attributes::cut_off(connection, &queue, it)));
+        Ok((!losses.is_empty()).then(|| losses.join(", and ")))
+    };
     retention::check_sources(connection, &queue, &changes)?;
     arguments
         .confirm

@@ -9,7 +9,7 @@ use squorum_client::confirm::ConfirmArguments;
 use squorum_client::output::{Output, count};
 use squorum_client::reference::Kind;
 use squorum_client::transport::TIMEOUT;
-use squorum_client::{RequestError, policy};
+use squorum_client::{RequestError, dependents, policy};
 
 use crate::connection::Connection;
 use crate::input::parse_pair;
@@ -166,12 +166,15 @@ pub(super) fn delete(
         result => Some(count(result?, "subscription")),
     };
     arguments.confirm.ask(&connection.flags, &topic.name, || {
-        Ok(
-            subscriptions.map(|it| match backlog(connection, &topic, "") {
-                Some(backlog) => format!("delete the topic {topic} and its {it}, with {backlog}"),
-                None => format!("delete the topic {topic} and its {it}"),
-            }),
-        )
+        let mut losses =
+            Vec::from_iter(
+                subscriptions.map(|it| match backlog(connection, &topic, "") {
+                    Some(backlog) => format!("and its {it}, with {backlog}"),
+                    None => format!("and its {it}"),
+                }),
+            );
+        losses.extend(dependents::of(&connection.flags, &topic.arn(), 0));
+        Ok((!losses.is_empty()).then(|| format!("delete the topic {topic} {}", losses.join(", "))))
     })?;
     connection.sns(
         &topic,

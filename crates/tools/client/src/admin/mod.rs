@@ -19,6 +19,7 @@ use self::owner::read_owner_token;
 use crate::credentials::{CredentialsError, Signer, configured_endpoint, endpoint_address, sign};
 use crate::probe::check_origin;
 use crate::reference::Reference;
+use crate::runtime::outside_runtime;
 use crate::transport::{NodeResponse, TIMEOUT, TlsArguments, exchange, while_throttled};
 use crate::{Address, RequestError};
 
@@ -144,7 +145,7 @@ impl AdminClient {
     /// Sends a GET request and returns the response without parsing it. An error status is returned
     /// like any other response, except for 401 and 403.
     pub fn get_raw(&self, path: &str, timeout: Duration) -> Result<NodeResponse, RequestError> {
-        self.send(Method::GET, path, None, timeout)
+        outside_runtime(|| self.send(Method::GET, path, None, timeout))
     }
 
     /// Sends a POST request with a JSON body and parses the JSON response.

@@ -49,6 +49,34 @@ pub(super) struct Named {
     pub(super) addresses: Vec<Address>,
 }
 
+/// Fails if any two of the addresses lead to running nodes of different clusters.
+pub(super) fn check_one_cluster(
+    all: &[Named],
+    identify: impl Fn(&Address) -> Option<NodeIdentity>,
+) -> Result<(), String> {
+    let all = all
+        .iter()
+        .flat_map(|it| it.addresses.iter().map(|address| (it.source, address)));
+    if all.clone().count() < 2 {
+        return Ok(());
+    }
+    let mut nodes =
+        all.filter_map(|(source, address)| Some((source, identify(address)?.cluster, address)));
+    let describe =
+        |(source, cluster, address)| format!("{source} names the cluster {cluster} at {address}");
+    match nodes
+        .next()
+        .and_then(|first| Some((nodes.find(|it| it.1 != first.1)?, first)))
+    {
+        Some((second, first)) => Err(format!(
+            "{}, but {}; correct or remove one of them",
+            describe(first),
+            describe(second)
+        )),
+        None => Ok(()),
+    }
+}
+
 /// Returns the addresses of `port`, given what the user has named for it and for the other port.
 /// `hint` is a variable that a flag has overridden. It is used only if it names the same cluster.
 pub(super) fn locate(
@@ -63,24 +91,14 @@ pub(super) fn locate(
     };
     let (known, source) = (&other.addresses[0], other.source);
     let cluster_at = |address: &Address| Some(identify(address)?.cluster);
-    let node = identify(known);
     if let Some(own) = own {
-        let address = &own.addresses[0];
-        let clusters = node.and_then(|node| Some((cluster_at(address)?, node.cluster)));
-        return match clusters.filter(|(first, second)| first != second) {
-            Some((first, second)) => Err(format!(
-                "{} names the cluster {first} at {address}, but {source} names the cluster {second} \
-                 at {known}; correct or remove one of them",
-                own.source
-            )),
-            None => Ok(own.addresses),
-        };
+        return Ok(own.addresses);
     }
     let at = |port| Address {
         port,
         ..known.clone()
     };
-    let found = match node {
+    let found = match identify(known) {
         Some(node) => {
             let wanted = port.choose(node.sqs_port, node.admin_port);
             let given = port.choose(node.admin_port, node.sqs_port);
@@ -156,8 +174,6 @@ mod tests {
         );
         assert!(admin("", "proxied:443", "production:9325").is_err());
         assert!(admin("", "localhost:4566", "").is_err());
-        let conflict = admin("production:9325", "localhost:19324", "").unwrap_err();
-        assert!(conflict.contains("cluster production") && conflict.contains("cluster staging"));
     }
 
     #[test]
@@ -188,12 +204,16 @@ mod tests {
                 let (_, host, ports) = NODES.get(node)?;
                 named(&format!("{host}:{}", ports[port as usize]))
             };
+            let given = [name(nodes[0], Port::Sqs), name(nodes[1], Port::Admin)];
+            let check = check_one_cluster(&Vec::from_iter(given.into_iter().flatten()), identify);
+            let differ = nodes[0] != nodes[1] && nodes[0].max(nodes[1]) < NODES.len();
+            prop_assert_eq!(check.is_err(), differ);
             let clusters = [Port::Sqs, Port::Admin].map(|port| {
                 let [own, other] = [port, port.other()].map(|it| name(nodes[it as usize], it));
                 let found = locate(port, own, other, name(nodes[2], port), identify).ok()?;
                 Some(identify(&found[0]).unwrap().cluster)
             });
-            if let [Some(sqs), Some(admin)] = clusters {
+            if let ([Some(sqs), Some(admin)], Ok(())) = (clusters, check) {
                 prop_assert_eq!(sqs, admin);
             }
         }

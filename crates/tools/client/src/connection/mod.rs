@@ -9,12 +9,19 @@ use squorum_aws_client::variable;
 
 use self::locate::{Named, Port};
 use crate::admin::AdminClient;
-use crate::credentials::{ca_bundle, configured_endpoint};
+use crate::credentials::{ca_bundle, profile_setting};
 use crate::reference::Reference;
 use crate::transport::{CONNECTION_HEADING, TlsArguments};
 use crate::{Address, RequestError, probe};
 
 pub const ADMIN_VARIABLE: &str = "SQUORUM_ADMIN";
+/// The first two select the SQS port, in this order.
+const ENDPOINT_VARIABLES: [&str; 4] = [
+    "AWS_ENDPOINT_URL_SQS",
+    "AWS_ENDPOINT_URL",
+    "AWS_ENDPOINT_URL_SNS",
+    "AWS_ENDPOINT_URL_SCHEDULER",
+];
 
 #[derive(Clone, Debug, clap::Args)]
 pub struct ConnectionArguments {
@@ -160,17 +167,26 @@ impl ConnectionArguments {
     fn locate(&self, port: Port) -> Result<&[Address], RequestError> {
         let located = self.located[port as usize].get_or_init(|| {
             let variable = from_variable(port);
-            let (own, other) = if self.has_address_flag() {
-                (self.flag(port), self.flag(port.other()))
+            let [own, other] = [port, port.other()].map(|it| self.flag(it));
+            let (own, other, rest) = if own.is_some() || other.is_some() {
+                (own, other, Vec::new())
             } else if let Some(own) = variable.clone() {
-                (Some(own?), from_variable(port.other()).and_then(Result::ok))
+                (
+                    Some(own?),
+                    from_variable(port.other()).and_then(Result::ok),
+                    other_variables(),
+                )
             } else {
-                (None, from_variable(port.other()).transpose()?)
+                (
+                    None,
+                    from_variable(port.other()).transpose()?,
+                    other_variables(),
+                )
             };
-            let hint = variable.and_then(Result::ok);
-            locate::locate(port, own, other, hint, |it| {
-                probe::identify(it, &self.tls())
-            })
+            let identify = |it: &Address| probe::identify(it, &self.tls());
+            let all = own.iter().chain(&other).cloned().chain(rest);
+            locate::check_one_cluster(&Vec::from_iter(all), identify)?;
+            locate::locate(port, own, other, variable.and_then(Result::ok), identify)
         });
         located.as_deref().map_err(RequestError::other)
     }
@@ -180,6 +196,14 @@ impl ConnectionArguments {
             Port::Sqs => self.endpoint_url.clone(),
             Port::Admin => self.admin.clone(),
         };
+        if port == Port::Sqs && self.profile.is_some() && !self.has_address_flag() {
+            return named(
+                port,
+                "the profile's endpoint_url",
+                &profile_setting("endpoint_url")?,
+            )
+            .ok();
+        }
         let source = port.flag();
         (!addresses.is_empty()).then_some(Named { source, addresses })
     }
@@ -194,17 +218,36 @@ impl ConnectionArguments {
 }
 
 fn from_variable(port: Port) -> Option<Result<Named, String>> {
-    const SQS: &str = "AWS_ENDPOINT_URL_SQS";
-    let (source, urls) = match port {
-        Port::Admin => (ADMIN_VARIABLE, variable(ADMIN_VARIABLE)?),
-        Port::Sqs => {
-            let mut names = [SQS, "AWS_ENDPOINT_URL"].into_iter();
-            let name = names.find(|name| variable(name).is_some());
-            let name = name.unwrap_or("the profile's endpoint_url");
-            (name, configured_endpoint(SQS)?)
-        }
+    let names = match port {
+        Port::Admin => &[ADMIN_VARIABLE][..],
+        Port::Sqs => &ENDPOINT_VARIABLES[..2],
     };
+    let profile = || {
+        Some((
+            "the profile's endpoint_url",
+            profile_setting("endpoint_url")?,
+        ))
+    };
+    let found = names.iter().find_map(|name| Some((*name, variable(name)?)));
+    let (source, urls) = found.or_else(|| (port == Port::Sqs).then(profile)?)?;
+    Some(named(port, source, &urls))
+}
+
+/// Returns the endpoints that an SDK in the same shell would use for other services.
+fn other_variables() -> Vec<Named> {
+    let set = ENDPOINT_VARIABLES
+        .iter()
+        .filter_map(|name| Some((*name, variable(name)?)));
+    let all = set.filter_map(|(name, urls)| named(Port::Sqs, name, &urls).ok());
+    let own = from_variable(Port::Sqs)
+        .and_then(Result::ok)
+        .map(|it| it.addresses);
+    all.filter(|it| Some(&it.addresses) != own.as_ref())
+        .collect()
+}
+
+fn named(port: Port, source: &'static str, urls: &str) -> Result<Named, String> {
     let addresses: Result<_, _> = urls.split(',').map(|url| port.parse(url)).collect();
     let named = addresses.map(|addresses| Named { source, addresses });
-    Some(named.map_err(|rule| format!("{source} {rule}, but it is {urls:?}")))
+    named.map_err(|rule| format!("{source} {rule}, but it is {urls:?}"))
 }

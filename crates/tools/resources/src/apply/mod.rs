@@ -1,5 +1,6 @@
 //! Makes an endpoint match a set of definitions.
 
+mod losses;
 mod preflight;
 mod read;
 mod target;

@@ -2,16 +2,18 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
-use std::fmt;
 
 use serde::Serialize;
 use serde_json::Value;
+use squorum_client::connection::ConnectionArguments;
 use squorum_client::controls::is_ended_pause;
+use squorum_client::dependents;
 use squorum_client::output::count;
 use squorum_schedules::DEFAULT_GROUP;
 use squorum_types::controls::Control;
 
 use super::Target;
+use super::losses::cut_off;
 use super::target::with_role;
 use crate::model::schedule::{has_ended, now};
 use crate::model::{Kind, Settings, mapping_name};
@@ -57,11 +59,9 @@ impl Undeclared {
             settings,
         }
     }
-}
 
-/// Describes the removal, in the words that follow "this will".
-impl fmt::Display for Undeclared {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    /// Describes the removal, in the words that follow "this will".
+    pub(crate) fn loss(&self, connection: &ConnectionArguments) -> String {
         let settings = Vec::from_iter(self.differences.iter().map(|it| it.setting)).join(", ");
         let details = match (self.kind, self.messages) {
             _ if !settings.is_empty() => format!(" ({settings})"),
@@ -71,7 +71,20 @@ impl fmt::Display for Undeclared {
             (Kind::User, _) => " and its access keys".to_owned(),
             _ => String::new(),
         };
-        write!(f, "{} {} {}{details}", self.action, self.kind, self.name)
+        let mut parts = vec![format!(
+            "{} {} {}{details}",
+            self.action, self.kind, self.name
+        )];
+        if self.differences.iter().any(|it| it.setting == "policy") {
+            parts.extend(
+                cut_off(connection, &self.item, &self.settings).map(|it| format!("and {it}")),
+            );
+        } else if let (Kind::Queue | Kind::Topic, Some(existing), true) =
+            (self.kind, &self.item.existing, settings.is_empty())
+        {
+            parts.extend(dependents::of(connection, &existing.arn, 0));
+        }
+        parts.join(", ")
     }
 }
 

@@ -16,7 +16,7 @@ use squorum_types::printable::line;
 use super::{Connection, fail, print};
 use crate::apply::{ApplyError, Target, UNCHECKED, Undeclared};
 use crate::file::{self, FileError};
-use crate::model::{Resources, is_empty};
+use crate::model::{Kind, Resources, is_empty};
 use crate::plan::{self, Action, Change, Difference, short_lived_pairings};
 use crate::scope::Scope;
 
@@ -147,6 +147,10 @@ impl Arguments {
             record(Box::pin(target.make(&it)).await, it.kind, &it.name)?;
             outcome.changes.push(it);
         }
+        if outcome.changes.iter().any(may_grant) {
+            (target.check_roles(&self.connection.common, &outcome.changes))
+                .map_err(|problem| format!("the file was applied, but {problem}"))?;
+        }
         outcome.scope = target.scope;
         Ok(())
     }
@@ -179,15 +183,11 @@ impl Arguments {
             if change.differences.iter().any(archives) && self.connection.common.admin().is_ok() {
                 return Err(format!("cannot apply topic {}: Squorum does not support message archives; nothing was changed", change.name).into());
             }
-            if change.shortens_retention()
-                && let messages @ 1.. = target.messages(&target.items[change.item]).await?
-            {
-                losses.push(format!(
-                    "shorten the retention period of queue {}, which deletes up to {}",
-                    change.name,
-                    count(messages as usize, "message")
-                ));
-            }
+            losses.extend(Box::pin(target.losses(&self.connection.common, change)).await?);
+        }
+        if !outcome.changes.iter().any(may_grant) {
+            (target.check_roles(&self.connection.common, &outcome.changes))
+                .map_err(|problem| format!("{problem}; nothing was changed"))?;
         }
         let undeclared = Box::pin(target.undeclared()).await;
         outcome.undeclared = undeclared.map_err(ApplyError::Read)?;
@@ -196,7 +196,7 @@ impl Arguments {
             return Err(warning.clone().into());
         }
         let pruned = outcome.undeclared.iter().filter(|_| self.prune);
-        losses.extend(pruned.map(Undeclared::to_string));
+        losses.extend(pruned.map(|it| it.loss(&self.connection.common)));
         outcome.loss = (!losses.is_empty()).then(|| line(&losses.join("; ")).into_owned());
         outcome.warnings.append(&mut target.warnings);
         (outcome.scope, outcome.unchanged) =
@@ -316,6 +316,11 @@ impl Arguments {
         }
         text
     }
+}
+
+/// Returns `true` if a change can give a schedule's role a permission that it lacks now.
+fn may_grant(change: &Change) -> bool {
+    change.kind == Kind::Role || change.differences.iter().any(|it| it.setting == "policy")
 }
 
 /// Returns the changes to resources, and the names of the unconfirmed subscriptions. The JSON lists
