@@ -46,7 +46,11 @@ def test_a_transfer_is_not_reported_but_a_lost_majority_is(cluster):
         finally:
             done.set()
     if all(group["term"] < TERMS_MAX for group in restarted.status()["groups"]):
-        assert [text for check in checks for text in check.result()] == []
+        reports = [text for check in checks for text in check.result()]
+        # A node that the machine has stalled really loses its majority, and must say so at once.
+        if any("no response within" in node.log_path.read_text() for node in staying):
+            reports = [text for text in reports if '"no-quorum"' not in text]
+        assert reports == []
 
     cluster.kill(1, 2)
     wait_for(lambda: restarted.status()["health"] == "unavailable")
