@@ -12,6 +12,7 @@ from squorum_tests.sqs.identities import new_user
 
 SCHEDULES = next(it for it in blocks(PAGE, "toml") if "[schedules." in it)
 ROLE = next(it for it in blocks(PAGE, "toml") if "[roles.scheduler." in it)
+ANY_TARGET = ROLE.partition('Action = "sqs:')[0] + 'Action = ["sqs:*", "sns:*"]\nResource = "*"'
 EVERY_KEY = {
     "g/full": {
         "expression": "cron(0 3 * * ? *)",
@@ -69,7 +70,7 @@ def test_every_key_is_applied_exported_and_copied_to_another_account(user, other
     used = {key for settings in EVERY_KEY.values() for key in settings}
     assert used ^ schema["definitions"]["schedule"]["properties"].keys() == {"kms-key-arn"}
     for it in (user, other_user):
-        it.apply(ROLE)
+        it.apply(ANY_TARGET)
     user.apply(file_with(EVERY_KEY, team="shop"))
     assert user.apply(file_with(EVERY_KEY, team="shop")) == []
     exported = user.export()

@@ -53,4 +53,4 @@ def test_a_schedule_whose_role_may_not_send_is_an_error(user):
         assert refused.returncode == 2
         assert "nothing was changed" in refused.stderr
     role["policy"] = document(allow("sqs:SendMessage"))
-    assert [name for _, name, _ in user.apply(json.dumps(file))] == [user.region, "default/b"]
+    assert [name for _, name, _ in user.apply(json.dumps(file))] == [user.region, "b"]

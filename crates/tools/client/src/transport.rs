@@ -16,9 +16,6 @@ use squorum_tls::client_config;
 use crate::credentials::endpoint_address;
 use crate::{Address, RequestError, block_on};
 
-/// The SQS port of a node on this machine.
-pub const DEFAULT_ENDPOINT: &str = "http://localhost:9324";
-
 /// The default request timeout.
 ///
 /// This is longer than a node waits for a leader to be elected. That way the node times out first,
@@ -93,13 +90,6 @@ pub fn exchange(
 /// Parses the value of an `--endpoint-url` flag.
 pub fn parse_endpoint(url: &str) -> Result<Address, &'static str> {
     endpoint_address(url).ok_or("must be a URL such as http://localhost:9324")
-}
-
-/// Returns the SQS port to use if neither a flag nor `AWS_ENDPOINT_URL` names one.
-pub fn default_endpoint() -> Result<Address, String> {
-    const NAME: &str = "AWS_ENDPOINT_URL_SQS";
-    let url = squorum_aws_client::variable(NAME);
-    parse_endpoint(url.as_deref().unwrap_or(DEFAULT_ENDPOINT)).map_err(|it| format!("{NAME} {it}"))
 }
 
 /// Percent-encodes a path segment or a parameter value.
