@@ -1,8 +1,10 @@
 """Copies of nodes start beside them, as cloned machines and restored backups do: the cluster goes on
 with the members that it has, and every copy says why it is refused."""
 
+import contextlib
 import shutil
 import time
+from pathlib import Path
 
 import pytest
 
@@ -29,6 +31,14 @@ REFUSED = "rejected this node"
 REFUSED_SECONDS = size(3, 60)
 
 
+def has_stopped(node) -> bool:
+    states = set()
+    for thread in Path(f"/proc/{node.pid}/task").iterdir():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            states.add((thread / "stat").read_text().rpartition(") ")[2][0])
+    return states == {"T"}
+
+
 def copy_data(cluster, index: int, name: str):
     """What the node has on disk at one moment, as a snapshot of its volume would have it."""
     node = cluster.nodes[index]
@@ -36,6 +46,8 @@ def copy_data(cluster, index: int, name: str):
     is_running = node.is_running()
     if is_running:
         node.pause()
+        # A signal takes effect later, and until then the node can write between two copied files.
+        wait_for(lambda: has_stopped(node))
     shutil.copytree(node.data_dir, copy)
     if is_running:
         node.resume()

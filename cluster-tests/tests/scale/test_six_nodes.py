@@ -157,7 +157,13 @@ def test_dead_letters_move_between_disjoint_nodes_and_back(six, suffix):
     send_dead_letters(sources[0], deads[0])
     send(sources[0], "poison")
     sources[1].receive_one(VisibilityTimeout=0)
-    assert sources[2].receive() == []
+
+    # A receive dead-letters the message only after the other node has confirmed its delivery.
+    def has_arrived() -> bool:
+        assert sources[2].receive() == []
+        return deads[0].counters()[0] == 1
+
+    wait_for(has_arrived)
     assert deads[1].receive_one(WAIT_SECONDS, VisibilityTimeout=0)["Body"] == "poison"
     move_back(deads[2])
     assert consume(sources, 1) == ["poison"]
