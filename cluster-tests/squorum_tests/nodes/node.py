@@ -28,6 +28,7 @@ ADMIN_DEADLINE_SECONDS = 30.0
 ERROR_LINE = re.compile(r"(^|\s)ERROR(\s|$)|panicked at")
 # No test may reach the instance metadata service, even if a node finds no other credentials.
 FIXED_ENVIRONMENT = {"NO_COLOR": "1", "AWS_EC2_METADATA_DISABLED": "true"}
+CLUSTER_SECRET = "Yk3mJ0v9Qx7uT2sWc8HnLr5aZp1eGd4FbN6iKo+XyUw="
 ANSI = re.compile(r"\x1b\[[0-9;]*m")
 
 
@@ -112,6 +113,8 @@ class Node:
         self.environment: dict[str, str] = {}
         # Of admin requests: whether they prove that the node is the tests' own.
         self.proves_ownership = False
+        if self.place.enter:
+            self.environment["SQUORUM_ALLOW_UNAUTHENTICATED"] = "true"
         if access_keys.is_secured:
             self.found_closed()
         if program is None:
@@ -129,7 +132,16 @@ class Node:
     def found_closed(self) -> None:
         """A cluster that this node founds takes no requests but those of the root keys."""
         self.environment.update(access_keys.root_credentials(self.directory))
+        self.use_cluster_secret()
         self.proves_ownership = True
+
+    def use_cluster_secret(self, *secrets: str) -> Path:
+        """Gives the node a cluster secret file from its next start on, and returns its path."""
+        file = self.directory / "cluster-secret"
+        file.touch(0o600)
+        file.write_text("".join(f"{secret}\n" for secret in secrets or [CLUSTER_SECRET]))
+        self.environment["SQUORUM_CLUSTER_SECRET_FILE"] = str(file)
+        return file
 
     @property
     def port(self) -> int:

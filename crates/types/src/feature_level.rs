@@ -123,6 +123,14 @@ pub enum Feature {
     /// The copies of a published message can have a delivery time. An older shard would store such a
     /// copy without its subscription.
     ScheduledPublications,
+    /// A cluster whose members use a cluster secret requires TLS between nodes. An older node would
+    /// then refuse to start without a certificate directory.
+    ClusterSecret,
+    /// The path of a subscription's URL is stored as a secret. An older node would not recognize
+    /// such a subscription when a client subscribed the same URL again.
+    SecretPaths,
+    /// An event source mapping stops when its owner is removed.
+    OwnerRemoval,
 }
 
 impl Feature {
@@ -170,6 +178,9 @@ impl Feature {
             | Feature::MoveOvertaking
             | Feature::PacedMoves
             | Feature::ScheduledPublications
+            | Feature::ClusterSecret
+            | Feature::SecretPaths
+            | Feature::OwnerRemoval
             | Feature::ConfirmedReceives => 18,
         }
     }

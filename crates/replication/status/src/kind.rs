@@ -481,17 +481,60 @@ finding_kinds! {
             run `squorum secure` to enable authentication.",
         page: ("Authentication", "secure/authentication.md"),
     }
+    AuthenticationRequired {
+        code: "authentication-required",
+        severities: [Critical],
+        meaning: "The node that you queried rejects all clients and is not ready, because its \
+            cluster does not require authentication, although the node has a root credentials \
+            file, trusted proxies or a listener beyond loopback.",
+        action: "Run `squorum secure` on the node's machine. To serve clients without \
+            authentication, restart the node with `--allow-unauthenticated`.",
+        page: ("Authentication", "secure/authentication.md"),
+    }
+    RootCredentialsUnused {
+        code: "root-credentials-unused",
+        severities: [Info],
+        meaning: "The root credentials file of the node that you queried contains a key that the \
+            cluster does not have. The node does not add it, because the key may have been revoked.",
+        action: "Remove the file from the node's settings, or replace its contents with a current \
+            root key. `squorum secure --new-root-key` creates one.",
+        page: ("Authentication", "secure/authentication.md"),
+    }
     SecurityIncomplete {
         code: "security-incomplete",
         severities: [Info],
-        meaning: "Authentication is enabled, but the cluster does not require TLS on the peer port, \
-            or does not encrypt its data on disk. An attacker could bypass authentication by \
-            connecting to an unprotected peer port or by reading an unencrypted data \
-            directory.",
-        action: "Set `--cluster-tls-directory` and `--master-key-file` on every node. Until you \
-            have done so, make sure that only the cluster's operators can access the peer \
-            port and the data directories.",
+        meaning: "Authentication is enabled, but the cluster does not require TLS on the peer port \
+            yet, or does not encrypt its data on disk. An attacker could bypass authentication by \
+            connecting to an unprotected peer port or by reading an unencrypted data directory.",
+        action: "To close the peer port, start every member with `--cluster-secret-file` and finish \
+            any upgrade. To encrypt the data, set `--master-key-file` on every node.",
         page: ("Security model", "concepts/security-model.md"),
+    }
+    TrustPolicyUnrestricted {
+        code: "trust-policy-unrestricted",
+        severities: [Warning],
+        meaning: "The trust policy of a role accepts the tokens of an OpenID Connect issuer without \
+            a condition on their subject, so anyone who can obtain a token from that issuer can \
+            assume the role.",
+        action: "Add a condition on the issuer's `sub` key to the trust policy.",
+        page: ("Web identity", "secure/web-identity.md"),
+    }
+    ProtectionNotApplied {
+        code: "protection-not-applied",
+        severities: [Warning],
+        meaning: "A queue or topic has a `KmsMasterKeyId` although the cluster has no master key, or \
+            a topic has a `DataProtectionPolicy`. The attribute is stored, but it protects nothing.",
+        action: "Add a master key to every node, or remove the attribute.",
+        page: ("Encryption at rest", "secure/encryption-at-rest.md"),
+    }
+    MappingOwnerRemoved {
+        code: "mapping-owner-removed",
+        severities: [Info, Warning],
+        meaning: "The user or role that owns an event source mapping no longer exists. The mapping \
+            has stopped, and its messages wait in the queue. If the owner was removed before the \
+            upgrade to version 0.5.0, the mapping still runs and the finding is informational.",
+        action: "Update the mapping with another identity, which takes it over, or delete it.",
+        page: ("Functions", "develop/functions.md"),
     }
     CertificateExpiring {
         code: "certificate-expiring",
@@ -508,8 +551,8 @@ finding_kinds! {
         meaning: "The node that you queried is configured to use TLS between nodes, but its TLS \
             handshake with another node failed, so it connected without TLS instead. This is \
             normal while you enable TLS one node at a time.",
-        action: "Start the other node with `--cluster-tls-directory`. The certificates of both \
-            nodes must be issued by the same CA.",
+        action: "Start the other node with the same `--cluster-secret-file`, or with a certificate \
+            from the same CA in `--cluster-tls-directory`.",
         page: ("TLS", "secure/tls.md"),
     }
     PeerTlsFailed {
@@ -517,9 +560,8 @@ finding_kinds! {
         severities: [Warning],
         meaning: "The node that you queried cannot connect to another node, because their TLS \
             handshake failed and the cluster requires TLS between nodes.",
-        action: "Start the other node with `--cluster-tls-directory`, and check that its \
-            certificate is valid. The certificates of both nodes must be issued by the same \
-            CA.",
+        action: "Start the other node with the same `--cluster-secret-file`, or with a valid \
+            certificate from the same CA in `--cluster-tls-directory`.",
         page: ("TLS", "secure/tls.md"),
     }
     EncryptionPending {

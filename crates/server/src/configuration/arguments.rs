@@ -261,7 +261,15 @@ pub(crate) struct ServeArguments {
     #[serde(default)]
     pub(super) require_tls: bool,
 
-    /// Directory with the certificates for mutual TLS between nodes
+    /// File with the secret that authenticates and encrypts all connections between nodes
+    ///
+    /// Create it with `squorum cluster-secret FILE`, and copy it to every node. It is reloaded when
+    /// it changes. A cluster that has access keys needs this setting or --cluster-tls-directory.
+    #[arg(long, env = "SQUORUM_CLUSTER_SECRET_FILE", value_name = "FILE")]
+    #[arg(help_heading = TLS)]
+    pub(super) cluster_secret_file: Option<PathBuf>,
+
+    /// Directory with certificates for the connections between nodes, instead of a cluster secret
     ///
     /// The directory must contain ca.pem, node.pem and node-key.pem. Once every node has a
     /// certificate, the cluster rejects unencrypted connections between nodes.
@@ -629,6 +637,7 @@ impl ServeArguments {
             functions: file.functions,
             push_allow: either(self.push_allow, file.push_allow),
             cluster_listen: self.cluster_listen.or(file.cluster_listen),
+            cluster_secret_file: self.cluster_secret_file.or(file.cluster_secret_file),
             cluster_tls_directory: self.cluster_tls_directory.or(file.cluster_tls_directory),
             advertise: self.advertise.or(file.advertise),
             seeds: either(self.seeds, file.seeds),

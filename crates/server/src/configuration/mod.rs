@@ -63,6 +63,7 @@ pub(crate) struct Configuration {
     /// The address of the KMS and the ID of the KMS key that encrypts the master key.
     pub(crate) kms: Option<(Address, String)>,
     pub(crate) cluster_listen: SocketAddr,
+    pub(crate) cluster_secret_file: Option<PathBuf>,
     pub(crate) cluster_tls_directory: Option<PathBuf>,
     pub(crate) advertise: String,
     pub(crate) seeds: Vec<String>,
@@ -185,6 +186,7 @@ impl ServeArguments {
                 .kms_endpoint
                 .and_then(|url| service_address(&url))
                 .zip(given.kms_key),
+            cluster_secret_file: given.cluster_secret_file,
             cluster_tls_directory: given.cluster_tls_directory,
             public_url: given.public_url,
             shards: given.shards.unwrap_or(8),

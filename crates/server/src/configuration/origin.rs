@@ -118,6 +118,7 @@ impl Configuration {
             ("function", functions),
             ("push-allow", push_allow),
             ("cluster-listen", self.cluster_listen.to_string()),
+            ("cluster-secret-file", file(&self.cluster_secret_file)),
             ("cluster-tls-directory", file(&self.cluster_tls_directory)),
             ("advertise", self.advertise.clone()),
             ("seeds", self.seeds.join(",")),

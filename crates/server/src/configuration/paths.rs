@@ -13,6 +13,7 @@ impl ServeArguments {
             &mut self.master_key_file,
             &mut self.tls_certificate,
             &mut self.tls_key,
+            &mut self.cluster_secret_file,
             &mut self.cluster_tls_directory,
             &mut self.oidc_kubernetes,
         ];
