@@ -25,6 +25,7 @@ LOCAL = {
     "backup salvage",
     "backup verify",
     "certificates",
+    "cluster-secret",
     "config check",
     "config show",
     "keys new",

@@ -1,4 +1,5 @@
-//! Sets up connections to and from other nodes, using TLS if this node has a certificate.
+//! Sets up connections to and from other nodes, using TLS if this node has a cluster secret or a
+//! certificate.
 
 use std::io;
 use std::sync::Arc;
@@ -7,7 +8,7 @@ use anyhow::Context;
 use futures::stream::{self, BoxStream, StreamExt};
 use squorum_peer::{BoxedIo, Dialer, PeerTls, accept, accept_tls};
 use squorum_store::StateStore;
-use squorum_tls::NodeIdentity;
+use squorum_tls::{CertificateError, NodeIdentity};
 
 use crate::changed_files;
 use crate::configuration::Configuration;
@@ -17,20 +18,38 @@ pub(crate) struct Links {
     pub(crate) dialer: Arc<dyn Dialer>,
 }
 
+/// Loads the cluster secret and the certificate directory as a starting node would.
+pub(crate) fn check(configuration: &Configuration) -> anyhow::Result<()> {
+    identity(configuration).map(drop)
+}
+
+fn identity(configuration: &Configuration) -> anyhow::Result<Option<NodeIdentity>> {
+    let directory = configuration.cluster_tls_directory.as_deref();
+    let secret_file = configuration.cluster_secret_file.as_deref();
+    if directory.is_none() && secret_file.is_none() {
+        return Ok(None);
+    }
+    match NodeIdentity::from_sources(directory, secret_file) {
+        Ok(identity) => Ok(Some(identity)),
+        Err(error @ CertificateError::Secret(_)) => Err(error).context("cluster-secret-file"),
+        Err(error) => Err(error).context("cluster-tls-directory"),
+    }
+}
+
 impl Links {
-    /// Loads the node's cluster certificate, if one is configured, and reloads it whenever its
-    /// files change. Without a certificate, the node uses `dialer`.
+    /// Loads the node's cluster secret and certificate, and reloads them whenever their files
+    /// change. A node that has neither uses `dialer`.
     pub(crate) fn open(
         configuration: &Configuration,
         dialer: Arc<dyn Dialer>,
     ) -> anyhow::Result<Links> {
-        let Some(directory) = &configuration.cluster_tls_directory else {
+        let Some(identity) = identity(configuration)? else {
             return Ok(Links {
                 encryption: None,
                 dialer,
             });
         };
-        let encryption = PeerTls::new(NodeIdentity::open(directory)?);
+        let encryption = PeerTls::new(identity);
         let (reloaded, counted) = (encryption.clone(), encryption.clone());
         changed_files::watch(
             encryption.identity().files(),
@@ -38,8 +57,8 @@ impl Links {
             |_| false,
             move |error| {
                 counted.identity().record_failed_reload();
-                tracing::error!(%error, "could not reload the cluster certificate; the previous certificate will \
-                     be used until a retry succeeds");
+                tracing::error!(%error, "could not reload the cluster secret or certificate; the \
+                     previous one will be used until a retry succeeds");
             },
         )?;
         Ok(Links {

@@ -127,14 +127,16 @@ impl Administration {
         failed.map(finding).collect()
     }
 
-    /// Returns the TLS state for peer connections, or `None` if this node has no peer certificate.
+    /// Returns the TLS state for peer connections, or `None` if this node has no certificate
+    /// directory. A certificate that is derived from a secret has no expiry to report.
     pub fn peer_tls(&self) -> Option<&PeerTls> {
-        self.node.peer_tls.as_ref()
+        let tls = self.node.peer_tls.as_ref();
+        tls.filter(|tls| !tls.identity().is_derived())
     }
 
     /// Returns the parts of the cluster that authentication and policies do not protect.
     pub(crate) fn security_gaps(&self) -> SecurityGaps {
-        let peer_port = match self.peer_tls() {
+        let peer_port = match &self.node.peer_tls {
             _ if !self.node.has_peer_port => PeerPort::Protected,
             Some(tls) if tls.is_required() => PeerPort::Protected,
             Some(_) => PeerPort::TlsPending,

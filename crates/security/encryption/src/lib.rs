@@ -31,4 +31,4 @@ pub use self::digest_key::DigestKey;
 pub use self::key::Key;
 pub use self::key_file::{add_master_key, unused_master_key_id};
 pub use self::master_key_ring::MasterKeyRing;
-pub use self::master_keys::{MasterKeyError, MasterKeys};
+pub use self::master_keys::{MasterKeyError, MasterKeys, read_private};

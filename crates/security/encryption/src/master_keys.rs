@@ -186,7 +186,7 @@ impl MasterKey {
 }
 
 /// Reads a file after checking its permissions.
-pub(crate) fn read_private(path: &Path) -> Result<Zeroizing<String>, MasterKeyError> {
+pub fn read_private(path: &Path) -> Result<Zeroizing<String>, MasterKeyError> {
     let failed = |error| MasterKeyError::Read {
         path: path.to_owned(),
         error,

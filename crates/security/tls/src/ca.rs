@@ -82,21 +82,9 @@ impl CertificateAuthority {
 
     fn create(directory: &Path, now: OffsetDateTime) -> Result<CertificateAuthority, CaError> {
         let key = KeyPair::generate()?;
-        let mut parameters = CertificateParams::default();
-        // Clients identify a CA by its subject name, so include part of the key ID to make the name
-        // unique.
-        let id = parameters.key_identifier(&key);
-        let id: String = id
-            .iter()
-            .take(4)
-            .map(|byte| format!("{byte:02x}"))
-            .collect();
-        parameters.distinguished_name = common_name(&format!("Squorum CA {id}"));
+        let mut parameters = authority_parameters("Squorum CA", &key);
         parameters.not_before = now - CLOCK_SKEW_MAX;
         parameters.not_after = now + CA_VALIDITY;
-        // A path length of 0 forbids intermediate CAs.
-        parameters.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
-        parameters.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         let certificate = parameters.self_signed(&key)?.pem();
         create_directory(directory)?;
         // Write the key before the certificate. If the process stops between the two writes, the
@@ -149,26 +137,13 @@ impl CertificateAuthority {
         hosts: &[String],
         now: OffsetDateTime,
     ) -> Result<IssuedCertificate, CaError> {
-        if !is_valid_node_name(name) {
-            return Err(CaError::Name(name.to_owned()));
-        }
+        let mut parameters = node_parameters(name)?;
         let key = KeyPair::generate()?;
-        let mut parameters = CertificateParams::default();
-        parameters.distinguished_name = common_name(name);
         parameters.not_before = now - CLOCK_SKEW_MAX;
         parameters.not_after = self.expires_at.min(now + CERTIFICATE_VALIDITY);
-        parameters.key_usages = vec![KeyUsagePurpose::DigitalSignature];
-        parameters.extended_key_usages = vec![
-            ExtendedKeyUsagePurpose::ServerAuth,
-            ExtendedKeyUsagePurpose::ClientAuth,
-        ];
-        parameters.use_authority_key_identifier_extension = true;
-        let hosts = hosts.iter().map(|host| subject_alt_name(host));
-        parameters.subject_alt_names = hosts.collect::<Result<_, _>>()?;
-        let identity = format!("squorum://{name}");
-        let identity = identity.as_str().try_into();
-        let identity = identity.map_err(|_| CaError::Name(name.to_owned()))?;
-        parameters.subject_alt_names.push(SanType::URI(identity));
+        for host in hosts {
+            parameters.subject_alt_names.push(subject_alt_name(host)?);
+        }
         let certificate = parameters.signed_by(&key, &self.issuer)?.pem();
         let directory = self.directory.join(name);
         create_directory(&directory)?;
@@ -180,6 +155,37 @@ impl CertificateAuthority {
             expires_at: parameters.not_after,
         })
     }
+}
+
+/// Returns the parameters of a CA certificate, except for its validity.
+pub(crate) fn authority_parameters(name: &str, key: &KeyPair) -> CertificateParams {
+    let mut parameters = CertificateParams::default();
+    // Clients identify a CA by its subject name, so include part of the key ID to make the name
+    // unique.
+    let id = parameters.key_identifier(key);
+    let id = String::from_iter(id.iter().take(4).map(|byte| format!("{byte:02x}")));
+    parameters.distinguished_name = common_name(&format!("{name} {id}"));
+    // A path length of 0 forbids intermediate CAs.
+    parameters.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+    parameters.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
+    parameters
+}
+
+/// Returns the parameters of a node certificate, except for its validity and its hosts.
+pub(crate) fn node_parameters(name: &str) -> Result<CertificateParams, CaError> {
+    let identity = format!("squorum://{name}").try_into().ok();
+    let identity = identity.filter(|_| is_valid_node_name(name));
+    let identity = identity.ok_or_else(|| CaError::Name(name.to_owned()))?;
+    let mut parameters = CertificateParams::default();
+    parameters.distinguished_name = common_name(name);
+    parameters.subject_alt_names = vec![SanType::URI(identity)];
+    parameters.key_usages = vec![KeyUsagePurpose::DigitalSignature];
+    parameters.extended_key_usages = vec![
+        ExtendedKeyUsagePurpose::ServerAuth,
+        ExtendedKeyUsagePurpose::ClientAuth,
+    ];
+    parameters.use_authority_key_identifier_extension = true;
+    Ok(parameters)
 }
 
 fn common_name(name: &str) -> DistinguishedName {

@@ -55,4 +55,8 @@ pub enum CertificateError {
          file): {0}"
     )]
     NoSystemCas(String),
+    #[error(transparent)]
+    Secret(#[from] crate::ClusterSecretError),
+    #[error("cannot set up TLS between nodes: {0}")]
+    Setup(String),
 }

@@ -9,14 +9,18 @@
 //!     ├── CertificateAuthority: used by `squorum certificates`
 //!     ▼
 //!   node.pem, node-key.pem ──► NodeIdentity: mutual TLS between nodes
+//!                                ▲
+//!   cluster secret ──► ClusterSecrets: derives a CA and a certificate in memory
 //! ```
 
 mod ca;
 mod client;
+mod cluster_secret;
 mod error;
 mod files;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
+mod node_certificates;
 mod node_identity;
 mod pair;
 mod pem;
@@ -25,6 +29,7 @@ mod server_verifier;
 
 pub use self::ca::{CaError, CertificateAuthority, IssuedCertificate};
 pub use self::client::client_config;
+pub use self::cluster_secret::{ClusterSecretError, ClusterSecrets};
 pub use self::error::CertificateError;
 pub use self::node_identity::NodeIdentity;
 pub use self::pair::{Pair, PairFiles};

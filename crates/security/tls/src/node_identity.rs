@@ -16,21 +16,24 @@ use rustls::{
     ClientConfig, DigitallySignedStruct, DistinguishedName, Error, RootCertStore, ServerConfig,
     SignatureScheme, version,
 };
-use time::OffsetDateTime;
+use time::{OffsetDateTime, PrimitiveDateTime};
 use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 
 use crate::files::{invalid, read_certificates};
-use crate::{CertificateError, PairFiles, provider};
+use crate::node_certificates::NodeCertificates;
+use crate::{CertificateError, ClusterSecrets, Pair, PairFiles, provider};
 
 /// The prefix of the URI in a node certificate. The rest of the URI is the node name.
 const SCHEME: &str = "squorum://";
 const ALPN: &[u8] = b"squorum";
 
-/// The TLS identity of this node. It consists of the node's own certificate and the CA certificates
-/// that it uses to verify its peers, all of which are loaded from one directory.
+/// The TLS identity of this node. It consists of the node's own certificates and the CA
+/// certificates that it uses to verify its peers, which come from a directory, from a cluster
+/// secret file, or from both.
 #[derive(Debug)]
 pub struct NodeIdentity {
-    directory: PathBuf,
+    directory: Option<PathBuf>,
+    secret_file: Option<PathBuf>,
     // The lock is held only to clone or replace the value.
     configurations: RwLock<Configurations>,
     failed_reloads: AtomicU64,
@@ -46,17 +49,33 @@ struct Configurations {
 impl NodeIdentity {
     /// Loads `ca.pem`, `node.pem` and `node-key.pem` from `directory`.
     pub fn open(directory: &Path) -> Result<NodeIdentity, CertificateError> {
+        NodeIdentity::from_sources(Some(directory), None)
+    }
+
+    /// Loads a certificate directory, a cluster secret file or both. The directory's certificate
+    /// is preferred, and then that of the first secret.
+    pub fn from_sources(
+        directory: Option<&Path>,
+        secret_file: Option<&Path>,
+    ) -> Result<NodeIdentity, CertificateError> {
         Ok(NodeIdentity {
-            configurations: RwLock::new(read(directory)?),
-            directory: directory.to_owned(),
+            configurations: RwLock::new(read(directory, secret_file)?),
+            directory: directory.map(Path::to_owned),
+            secret_file: secret_file.map(Path::to_owned),
             failed_reloads: AtomicU64::new(0),
         })
     }
 
-    /// Returns the paths of the CA certificate, the node certificate and the private key.
+    /// Returns the paths of all the files that the identity is loaded from.
     pub fn files(&self) -> Vec<PathBuf> {
-        let (ca, pair) = files(&self.directory);
-        vec![ca, pair.certificate, pair.key]
+        let directory = self.directory.as_deref().map(files).into_iter();
+        let directory = directory.flat_map(|(ca, pair)| [ca, pair.certificate, pair.key]);
+        directory.chain(self.secret_file.clone()).collect()
+    }
+
+    /// Returns `true` if the identity comes from a cluster secret alone.
+    pub fn is_derived(&self) -> bool {
+        self.directory.is_none()
     }
 
     /// Returns the TLS configuration for outgoing peer connections.
@@ -69,6 +88,7 @@ impl NodeIdentity {
         Arc::clone(&self.configurations.read().server)
     }
 
+    /// Returns when the directory's certificate expires. A derived certificate never does.
     pub fn expires_at(&self) -> OffsetDateTime {
         self.configurations.read().expires_at
     }
@@ -89,7 +109,7 @@ impl NodeIdentity {
 
     /// Reloads the files. On failure, the previous certificates stay in use.
     pub fn reload(&self) -> Result<(), CertificateError> {
-        let configurations = read(&self.directory)?;
+        let configurations = read(self.directory.as_deref(), self.secret_file.as_deref())?;
         *self.configurations.write() = configurations;
         Ok(())
     }
@@ -103,7 +123,8 @@ fn files(directory: &Path) -> (PathBuf, PairFiles) {
     (directory.join("ca.pem"), pair)
 }
 
-fn read(directory: &Path) -> Result<Configurations, CertificateError> {
+/// Returns the directory's CA certificates and its node certificate, which they must vouch for.
+fn read_directory(directory: &Path) -> Result<(RootCertStore, Pair), CertificateError> {
     let (ca, files) = files(directory);
     let pair = files.read(OffsetDateTime::now_utc())?;
     let certificate = &files.certificate;
@@ -116,24 +137,33 @@ fn read(directory: &Path) -> Result<Configurations, CertificateError> {
         let added = roots.add(authority);
         added.map_err(|error| invalid(&ca, "certificate", &error))?;
     }
-    let roots = Arc::new(roots);
-    let chain = WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), provider());
-    let verifier = Arc::new(NodeVerifier {
-        chain: chain
-            .build()
-            .map_err(|error| invalid(&ca, "certificate", &error))?,
-        roots,
-    });
-    let checked = verifier.check_own(&pair.key.cert);
+    let checked = NodeVerifier::new(roots.clone())?.check_own(&pair.key.cert);
     checked.map_err(|error| CertificateError::Untrusted {
         certificate: certificate.clone(),
         ca,
         reason: error.to_string(),
     })?;
-    // We have already validated the CA certificate, so attribute any further error to the node
-    // certificate.
-    let failed = |error: Error| invalid(certificate, "certificate", &error);
-    let resolver = Arc::new(rustls::sign::SingleCertAndKey::from(Arc::clone(&pair.key)));
+    Ok((roots, pair))
+}
+
+fn read(
+    directory: Option<&Path>,
+    secret_file: Option<&Path>,
+) -> Result<Configurations, CertificateError> {
+    let (mut roots, mut own) = (RootCertStore::empty(), NodeCertificates::default());
+    let mut expires_at = PrimitiveDateTime::MAX.assume_utc();
+    if let Some((authorities, pair)) = directory.map(read_directory).transpose()? {
+        own.0.push((authorities.subjects(), pair.key));
+        (roots, expires_at) = (authorities, pair.expires_at);
+    }
+    if let Some(file) = secret_file {
+        for (authority, key) in ClusterSecrets::read(file)?.issue()? {
+            let known = roots.len();
+            roots.add(authority).map_err(failed)?;
+            own.0.push((roots.subjects().split_off(known), key.into()));
+        }
+    }
+    let (verifier, resolver) = (Arc::new(NodeVerifier::new(roots)?), Arc::new(own));
     let mut client = ClientConfig::builder_with_provider(provider())
         .with_protocol_versions(&[&version::TLS13])
         .map_err(failed)?
@@ -150,8 +180,12 @@ fn read(directory: &Path) -> Result<Configurations, CertificateError> {
     Ok(Configurations {
         client: Arc::new(client),
         server: Arc::new(server),
-        expires_at: pair.expires_at,
+        expires_at,
     })
+}
+
+fn failed(error: impl std::fmt::Display) -> CertificateError {
+    CertificateError::Setup(error.to_string())
 }
 
 /// Returns the node name in a certificate. The subject alternative names must include exactly one
@@ -187,6 +221,13 @@ struct NodeVerifier {
 }
 
 impl NodeVerifier {
+    fn new(roots: RootCertStore) -> Result<NodeVerifier, CertificateError> {
+        let roots = Arc::new(roots);
+        let chain = WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), provider());
+        let chain = chain.build().map_err(failed)?;
+        Ok(NodeVerifier { chain, roots })
+    }
+
     /// Checks that other nodes will accept this node's certificate chain, both when it acts as a
     /// client and when it acts as a server.
     fn check_own(&self, chain: &[CertificateDer<'_>]) -> Result<(), Error> {
@@ -206,6 +247,10 @@ fn check_name(certificate: &CertificateDer<'_>) -> Result<(), Error> {
 }
 
 impl ServerCertVerifier for NodeVerifier {
+    fn root_hint_subjects(&self) -> Option<&[DistinguishedName]> {
+        Some(self.chain.root_hint_subjects())
+    }
+
     fn verify_server_cert(
         &self,
         end_entity: &CertificateDer<'_>,

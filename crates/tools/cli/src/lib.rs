@@ -7,6 +7,7 @@ mod backoff;
 mod bodies;
 mod certificates;
 mod cluster;
+mod cluster_secret;
 mod common_flags;
 mod connection;
 mod filter;
@@ -76,6 +77,8 @@ pub enum Command {
     User(user::UserArguments),
     /// Show, create and rotate encryption keys
     Keys(keys::KeysArguments),
+    /// Create the secret that protects the connections between nodes
+    ClusterSecret(cluster_secret::ClusterSecretArguments),
     /// Create a CA and issue TLS certificates for nodes
     Certificates(certificates::CertificatesArguments),
     /// Find out why a request is allowed or denied
@@ -102,6 +105,7 @@ impl Command {
             Command::Secure(arguments) => secure::run(arguments),
             Command::User(arguments) => user::run(arguments),
             Command::Keys(arguments) => keys::run(arguments),
+            Command::ClusterSecret(arguments) => cluster_secret::run(arguments),
             Command::Certificates(arguments) => certificates::run(arguments),
             Command::Policy(arguments) => policy::run(arguments),
             Command::Health(arguments) => health::run(arguments),
