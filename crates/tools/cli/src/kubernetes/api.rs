@@ -1,11 +1,11 @@
-//! Reads objects from the Kubernetes API server with the pod's service account.
+//! Calls the Kubernetes API server with the pod's service account.
 
 use std::path::Path;
 
-use hyper::Request;
 use hyper::body::Bytes;
-use hyper::header::{AUTHORIZATION, HOST};
-use serde_json::Value;
+use hyper::header::{AUTHORIZATION, CONTENT_TYPE, HOST};
+use hyper::{Method, Request};
+use serde_json::{Value, json};
 use squorum_aws_client::variable;
 use squorum_client::credentials::endpoint_address;
 use squorum_client::transport::{TIMEOUT, TlsArguments, exchange, percent_encode};
@@ -21,36 +21,60 @@ pub(super) fn node_label(node: &str, label: &str) -> Result<String, RequestError
     Ok(value.unwrap_or_default().to_owned())
 }
 
-/// Returns the number of replicas of a StatefulSet in this pod's namespace, or 0 if it does not exist.
-pub(super) fn replicas(stateful_set: &str) -> Result<u64, RequestError> {
-    let (namespace, name) = (read("namespace")?, percent_encode(stateful_set));
+/// Returns a StatefulSet in this pod's namespace, or `None` if it does not exist.
+pub(super) fn stateful_set(name: &str) -> Result<Option<Value>, RequestError> {
+    let (namespace, name) = (read("namespace")?, percent_encode(name));
     match get(&format!(
         "/apis/apps/v1/namespaces/{namespace}/statefulsets/{name}"
     )) {
-        Err(RequestError::Rejected { status: 404, .. }) => Ok(0),
-        found => (found?["spec"]["replicas"].as_u64())
-            .ok_or_else(|| RequestError::other("the StatefulSet has no number of replicas")),
+        Err(RequestError::Rejected { status: 404, .. }) => Ok(None),
+        found => found.map(Some),
+    }
+}
+
+/// Returns the number of replicas of a StatefulSet in this pod's namespace, or 0 if it does not exist.
+pub(super) fn replicas(name: &str) -> Result<u64, RequestError> {
+    let replicas = stateful_set(name)?.map_or(Some(0), |it| it["spec"]["replicas"].as_u64());
+    replicas.ok_or_else(|| RequestError::other("the StatefulSet has no number of replicas"))
+}
+
+/// Creates a Secret with one key in this pod's namespace. Returns `false` if it already exists.
+pub(super) fn create_secret(name: &str, key: &str, text: &str) -> Result<bool, RequestError> {
+    // Argo CD could prune a Secret that has the release's instance label.
+    let metadata = json!({"name": name, "labels": {"app.kubernetes.io/name": "squorum"}});
+    let secret = json!({"metadata": metadata, "stringData": {key: text}});
+    let path = format!("/api/v1/namespaces/{}/secrets", read("namespace")?);
+    match call(Method::POST, &path, secret.to_string().into()) {
+        Err(RequestError::Rejected { status: 409, .. }) => Ok(false),
+        created => created.map(|_| true),
     }
 }
 
 fn get(path: &str) -> Result<Value, RequestError> {
+    call(Method::GET, path, Bytes::new())
+}
+
+fn call(method: Method, path: &str, body: Bytes) -> Result<Value, RequestError> {
     let address = address().ok_or_else(|| {
         RequestError::other(
             "KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is missing or invalid; this command \
              works only in a pod",
         )
     })?;
-    let request = Request::get(path)
+    let request = Request::builder()
+        .method(method)
+        .uri(path)
+        .header(CONTENT_TYPE, "application/json")
         .header(HOST, address.authority())
         .header(AUTHORIZATION, format!("Bearer {}", read("token")?))
-        .body(Bytes::new())
+        .body(body)
         .map_err(RequestError::other)?;
     let ca = Some(Path::new(SERVICE_ACCOUNT).join("ca.crt"));
     let response = exchange(&address, &TlsArguments { ca }, request, TIMEOUT)?;
     let body: Value = serde_json::from_slice(&response.body)
         .map_err(|error| RequestError::InvalidResponse(address, error.to_string()))?;
     match response.status {
-        200 => Ok(body),
+        200 | 201 => Ok(body),
         status => {
             let reason = body["message"].as_str().unwrap_or_default();
             let message = format!("the Kubernetes API returned {status} for {path}: {reason}");

@@ -7,9 +7,11 @@ mod listeners;
 mod membership;
 mod pods;
 mod resize;
+mod secrets;
 mod serve;
 mod startup;
 mod stop;
+mod upgrade_check;
 mod volume;
 
 use std::ffi::OsString;
@@ -46,6 +48,8 @@ enum KubernetesCommand {
     Started(startup::PodState),
     /// Wait until this pod's node can stop without costing a Raft group its majority
     PrepareStop(stop::StopArguments),
+    /// Check that the chart's values suit the running cluster, and create the missing Secrets
+    CreateSecrets(secrets::SecretsArguments),
     /// Drain the members whose pods will be deleted when the StatefulSet is resized
     Resize(resize::ResizeArguments),
 }
@@ -66,6 +70,9 @@ impl KubernetesArguments {
             },
             KubernetesCommand::Started(state) => state.check_started(),
             KubernetesCommand::PrepareStop(arguments) => stop::run(&admin, &arguments),
+            KubernetesCommand::CreateSecrets(arguments) => {
+                secrets::run(&admin, &self.connection.tls(), &arguments)
+            }
             KubernetesCommand::Resize(arguments) => resize::run(&admin, &arguments),
         };
         ControlFlow::Break(print_result(result.map(|()| String::new())))

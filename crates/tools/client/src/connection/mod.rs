@@ -212,7 +212,7 @@ impl ConnectionArguments {
         AdminClient::new(address, self.tls(), self.data_dir.clone())
     }
 
-    fn tls(&self) -> TlsArguments {
+    pub fn tls(&self) -> TlsArguments {
         TlsArguments { ca: self.ca_file() }
     }
 }
