@@ -25,6 +25,8 @@ pub(crate) struct Banner {
     admin_address: SocketAddr,
     data_directory: PathBuf,
     console: Switch,
+    /// The addresses at which other machines can reach the node.
+    public_addresses: Vec<String>,
     /// The URL scheme to print, `http` or `https`.
     scheme: &'static str,
 }
@@ -35,6 +37,9 @@ impl Banner {
             admin_address,
             data_directory: configuration.data_dir.clone(),
             console: configuration.console,
+            public_addresses: Vec::from_iter(
+                configuration.public_addresses().map(|it| it.to_string()),
+            ),
             scheme: match configuration.require_tls && configuration.tls.is_some() {
                 true => "https",
                 false => "http",
@@ -49,7 +54,7 @@ impl Banner {
 
     /// Waits until the node is ready, then prints the banner and notifies systemd.
     pub(crate) async fn when_ready(self, state: AdminState) {
-        let mut waited = Duration::ZERO;
+        let (mut waited, mut is_refusal_logged) = (Duration::ZERO, false);
         loop {
             let health = state.health();
             if let Some(running) = state.running().filter(|_| health.ready) {
@@ -57,6 +62,14 @@ impl Banner {
                 output::print(&self.text(running.server.local_address(), access));
                 notify_systemd(&[NotifyState::Ready, NotifyState::Status("serving")]);
                 return;
+            }
+            // A node that is still catching up may not know yet that authentication is enabled.
+            let caught_up = state.running().filter(|it| it.node.health().ready);
+            if !is_refusal_logged
+                && let Some(refusal) = caught_up.and_then(|it| state.authentication.refusal(&it))
+            {
+                tracing::warn!("rejecting all clients, because {refusal}");
+                is_refusal_logged = true;
             }
             if waited == NOTIFY_TIMEOUT {
                 let reason = health.reason.unwrap_or_default();
@@ -90,10 +103,18 @@ impl Banner {
             Switch::On => format!("Web console: {admin}/console/\n"),
             Switch::Off => String::new(),
         };
+        let reach = match (self.public_addresses.join(" and "), access) {
+            (addresses, _) if addresses.is_empty() => String::new(),
+            (addresses, AccessState::Closed) => {
+                format!("Other machines can connect to {addresses}.\n")
+            }
+            (addresses, _) => format!("Anyone who can reach {addresses} has full access.\n"),
+        };
         format!(
             "Squorum is ready: SQS and SNS API at {address}, admin API at {admin}\n\
              {console}\
              Data directory: {}\n\
+             {reach}\
              {clients}\n\
              export AWS_ENDPOINT_URL={address} AWS_DEFAULT_REGION={region}\n\
              export {credentials}\n",

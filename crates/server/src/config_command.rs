@@ -3,12 +3,13 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::{ArgMatches, Args, Subcommand};
+use clap::{ArgMatches, Args, CommandFactory, Subcommand};
 use serde_json::{Value, json};
 use squorum_client::output::{OutputArguments, print_result};
 use squorum_client::table;
 
 use crate::configuration::{ServeArguments, Setting, settings};
+use crate::{Cli, variables};
 
 #[derive(Debug, Args)]
 pub(crate) struct ConfigArguments {
@@ -41,12 +42,14 @@ enum Action {
 pub(crate) fn run(arguments: ConfigArguments, matches: &ArgMatches) -> ExitCode {
     let result = match arguments.action {
         Action::Check { file } => check(file),
-        Action::Show(serve) => settings(*serve, matches).map(|settings| {
-            let entry =
-                |it: &Setting| json!({"name": it.key, "value": it.value, "source": it.from});
-            let entries = Vec::from_iter(settings.iter().map(entry));
-            (json!({"settings": entries}), render(&settings))
-        }),
+        Action::Show(serve) => (variables::unknown(&Cli::command()))
+            .and_then(|_| settings(*serve, matches))
+            .map(|settings| {
+                let entry =
+                    |it: &Setting| json!({"name": it.key, "value": it.value, "source": it.from});
+                let entries = Vec::from_iter(settings.iter().map(entry));
+                (json!({"settings": entries}), render(&settings))
+            }),
     };
     let output = arguments.format.output;
     let text = result.and_then(|(document, text)| Ok(output.choose(&document, || text)?));

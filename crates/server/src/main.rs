@@ -122,7 +122,6 @@ fn run(words: Vec<OsString>) -> anyhow::Result<ExitCode> {
         return child.run();
     }
     let command = paths::expand_arguments(squorum_cli::accept_yes(Cli::command()));
-    let unknown = variables::unknown(&command);
     let words = squorum_cli::move_connection_flags(&command, words);
     let matches = match variables::without_empty(command).try_get_matches_from(words) {
         Ok(matches) => matches,
@@ -144,6 +143,7 @@ fn run(words: Vec<OsString>) -> anyhow::Result<ExitCode> {
     }
     match arguments.command {
         Command::Serve(arguments) => {
+            let unknown = variables::unknown(&Cli::command())?;
             serve::run(arguments.resolve()?, Arc::new(TcpDialer), &unknown)?
         }
         Command::Chaos(arguments) => return Ok(squorum_chaos::run(&arguments)),

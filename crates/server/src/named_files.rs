@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::Context;
 use squorum_client::output::complain;
 use squorum_encryption::MasterKeys;
-use squorum_tls::{NodeIdentity, ServedCertificate};
+use squorum_tls::ServedCertificate;
 
 use crate::configuration::Configuration;
 use crate::root_keys::RootKeys;
@@ -16,9 +16,7 @@ pub(crate) fn check(configuration: &Configuration) -> anyhow::Result<()> {
     if let Some(files) = &configuration.tls {
         ServedCertificate::open(files.clone()).context("tls-certificate and tls-key")?;
     }
-    if let Some(directory) = &configuration.cluster_tls_directory {
-        NodeIdentity::open(directory).context("cluster-tls-directory")?;
-    }
+    crate::links::check(configuration)?;
     if let Some(file) = &configuration.master_key_file {
         MasterKeys::read(file).context("master-key-file")?;
     }
@@ -43,7 +41,8 @@ pub(crate) fn check(configuration: &Configuration) -> anyhow::Result<()> {
     if let Some(file) = &configuration.audit_log {
         check_audit_log(file).context("audit-log")?;
     }
-    check_creatable_directory(&configuration.data_dir).context("data-dir")
+    check_creatable_directory(&configuration.data_dir).context("data-dir")?;
+    configuration.check_new_node()
 }
 
 fn check_audit_log(file: &Path) -> anyhow::Result<()> {

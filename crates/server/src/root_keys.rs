@@ -1,17 +1,17 @@
-//! Reads the root access keys for a new cluster from `--root-credentials-file`.
+//! Reads the root access keys from `--root-credentials-file`.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use anyhow::Context;
 use squorum_aws_client::{Section, parse_ini, process_credentials};
-use squorum_identities::{CredentialError, Identities, Profile, bootstrap_change, check_root_keys};
-use squorum_node::{BootstrapKeys, ChangeRecords, Gateway};
+use squorum_encryption::{MasterKeyError, read_private};
+use squorum_identities::{Profile, RootKey, bootstrap_change, check_root_keys};
+use squorum_node::{BootstrapKeys, ChangeRecords};
 use squorum_store::StateStore;
 use squorum_types::{AccountId, Clock, Entropy};
 
 /// The validated contents of the root credentials file.
 pub(crate) struct RootKeys {
-    file: PathBuf,
     keys: Vec<(AccountId, Profile)>,
     /// The names of the sections that do not define an access key.
     pub(crate) skipped: Vec<String>,
@@ -20,38 +20,41 @@ pub(crate) struct RootKeys {
 impl RootKeys {
     /// Reads the root credentials file at startup.
     ///
-    /// The keys are needed only to bootstrap the cluster. If that has already happened, an error is
-    /// logged but does not prevent the node from starting.
-    pub(crate) async fn at_startup(
-        file: Option<&Path>,
+    /// An operator may remove the file once the cluster has its keys, so the inner error stops only a
+    /// node that has yet to create its cluster. A file that other users can read stops any node.
+    pub(crate) async fn at_startup(file: &Path) -> anyhow::Result<anyhow::Result<RootKeys>> {
+        let read = RootKeys::read(file).await;
+        match read {
+            Err(error) if matches!(error.downcast_ref(), Some(MasterKeyError::Readable { .. })) => {
+                return Err(error);
+            }
+            Ok(ref keys) if !keys.skipped.is_empty() => {
+                let sections = keys.skipped.join(", ");
+                tracing::warn!(sections, file = %file.display(), "skipping sections of the root \
+                    credentials file that do not define a root access key");
+            }
+            _ => {}
+        }
+        Ok(read)
+    }
+
+    /// Fails if the file could not be read and `store` does not belong to a cluster yet.
+    pub(crate) fn needed(
+        read: Option<anyhow::Result<RootKeys>>,
         store: &StateStore,
     ) -> anyhow::Result<Option<RootKeys>> {
-        let Some(file) = file else {
-            return Ok(None);
-        };
-        match RootKeys::read(file).await {
-            Ok(keys) => {
-                if !keys.skipped.is_empty() {
-                    let sections = keys.skipped.join(", ");
-                    tracing::warn!(sections, file = %file.display(), "skipping sections of the root credentials file that do not define a \
-                         root access key");
-                }
-                Ok(Some(keys))
-            }
+        match read.transpose() {
             Err(error) if squorum_node::is_bootstrapped(store)? => {
-                tracing::warn!(
-                    "{error:#}; ignoring the file because it is only needed to bootstrap a new \
-                     cluster"
-                );
+                tracing::warn!("{error:#}; the node serves only if authentication is enabled");
                 Ok(None)
             }
-            Err(error) => Err(error),
+            read => read,
         }
     }
 
     pub(crate) async fn read(file: &Path) -> anyhow::Result<RootKeys> {
         let context = || format!("cannot use --root-credentials-file {}", file.display());
-        let text = squorum_encryption::secret_file::read_text(file).with_context(context)?;
+        let text = read_private(file).with_context(context)?;
         let (mut profiles, mut skipped) = (Vec::new(), Vec::new());
         for section in parse_ini(&text).with_context(context)? {
             match profile(&section).await.with_context(context)? {
@@ -60,7 +63,6 @@ impl RootKeys {
             }
         }
         Ok(RootKeys {
-            file: file.to_owned(),
             keys: check_root_keys(profiles).with_context(context)?,
             skipped,
         })
@@ -80,21 +82,13 @@ impl RootKeys {
         }
     }
 
-    /// Logs a warning if the cluster has none of these keys.
-    pub(crate) fn warn_if_ignored(&self, gateway: &Gateway) {
-        // A lookup can also fail because the access key exists but can't be decrypted until the
-        // master key is available. Don't count such an access key as unknown.
-        let is_unknown = |(_, profile): &(AccountId, Profile)| {
-            let found = gateway.credential(&profile.access_key_id, None);
-            matches!(found, Err(CredentialError::Unknown))
-        };
-        if self.keys.iter().all(is_unknown) {
-            tracing::warn!(
-                file = %self.file.display(),
-                "ignoring the root credentials file because the cluster was bootstrapped \
-                 without these keys"
-            );
-        }
+    pub(crate) fn access_keys(&self) -> Vec<RootKey> {
+        let keys = self.keys.iter().map(|(account, profile)| RootKey {
+            account: account.clone(),
+            access_key_id: profile.access_key_id.clone(),
+            secret: profile.secret.clone(),
+        });
+        keys.collect()
     }
 }
 

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use futures::FutureExt;
-use squorum_admin::{AdminPort, AdminState, OwnerToken, Running};
+use squorum_admin::{AdminPort, AdminState, AuthenticationSettings, OwnerToken, Running};
 use squorum_aws::Server;
 use squorum_http::{Ingress, Listener};
 use squorum_log::Log;
@@ -19,7 +19,7 @@ use squorum_management::ManagedNode;
 use squorum_node::SystemEntropy;
 use squorum_node::{CheckpointOptions, FileSystemDisk, NodeOptions, NodeParts};
 use squorum_peer::Dialer;
-use squorum_pipeline::Pipeline;
+use squorum_pipeline::{AuthenticationRequired, Options, Pipeline};
 use squorum_store::StateStore;
 use squorum_types::{Entropy, NodeId};
 use tokio::runtime::{Builder, Runtime};
@@ -71,8 +71,8 @@ pub(crate) fn run(
              node; stop the node and move the directory, or set data-dir to its complete path"
         );
     }
+    configuration.check_new_node()?;
     sandbox::check_writable(&configuration)?;
-    configuration.oidc.open()?;
     configuration.open_files = OpenFiles::allocate(
         configuration.log_retention_bytes,
         configuration.checkpoint_bytes,
@@ -114,6 +114,11 @@ async fn serve(
     raft: &Runtime,
 ) -> anyhow::Result<()> {
     let declared = Declared::open(configuration)?;
+    let root_keys = match &configuration.root_credentials_file {
+        Some(file) => Some(RootKeys::at_startup(file).await?),
+        None => None,
+    };
+    let (options, authentication) = access_settings(configuration, root_keys.as_ref())?;
     let stop = watch_signals()?;
     let (running_sender, running_receiver) = watch::channel(None);
     let (progress, progress_receiver) = watch::channel(None);
@@ -132,6 +137,7 @@ async fn serve(
         has_console: configuration.console == Switch::On,
         lost_lines: output::lost,
         owner: owner.clone(),
+        authentication: Arc::new(authentication),
         port: admin.handle(),
         certificate: certificate.clone(),
         declared: declared.subscribe(),
@@ -143,7 +149,7 @@ async fn serve(
 
     let entropy: Arc<dyn Entropy> = Arc::new(SystemEntropy);
     let directory = open_data_directory(configuration)?;
-    let start = start(configuration.clone(), dialer, entropy.clone(), progress);
+    let start = start(configuration.clone(), dialer, root_keys, owner, progress);
     let mut start = raft.spawn(start);
     let (node, log, store) = tokio::select! {
         started = &mut start => started??,
@@ -154,9 +160,8 @@ async fn serve(
         }
     };
 
-    let pipeline = open_pipeline(configuration, &node, directory.node_id(&*entropy)?)?;
+    let pipeline = open_pipeline(configuration, options, &node, directory.node_id(&*entropy)?)?;
     let audit = pipeline.audit().clone();
-    owner.set(directory.new_owner_token(&*entropy)?);
     let ingress = ingress(configuration.ingress.clone())?;
     let sqs_port = bind_sqs(ingress, configuration, &node, pipeline, entropy, state);
     let (server, running) = sqs_port.await?;
@@ -186,16 +191,37 @@ async fn serve(
     report_exit(expulsion.await.ok().flatten(), &data_directory)
 }
 
+/// Returns the settings with which the pipeline and the admin port decide whom to serve.
+fn access_settings(
+    configuration: &Configuration,
+    root_keys: Option<&anyhow::Result<RootKeys>>,
+) -> anyhow::Result<(Options, AuthenticationSettings)> {
+    let mut options = configuration.pipeline_options()?;
+    if let Some(Err(_)) = root_keys {
+        options.authentication_required = Some(AuthenticationRequired::UnreadableRootCredentials);
+    }
+    let settings = AuthenticationSettings {
+        required: options.authentication_required,
+        allowed_hosts: options.allowed_hosts.clone(),
+        root_keys: Vec::from_iter(
+            root_keys
+                .into_iter()
+                .flatten()
+                .flat_map(RootKeys::access_keys),
+        ),
+    };
+    Ok((options, settings))
+}
+
 fn open_pipeline(
     configuration: &Configuration,
+    options: Options,
     node: &ManagedNode,
     node_id: NodeId,
 ) -> anyhow::Result<Arc<Pipeline>> {
     let audit = audit::open(configuration, node_id)?;
     let pipeline = Pipeline::new(Arc::clone(node.gateway().local_denials()), audit);
-    Ok(Arc::new(
-        pipeline.with_options(configuration.pipeline_options()?),
-    ))
+    Ok(Arc::new(pipeline.with_options(options)))
 }
 
 async fn bind_sqs(
@@ -244,12 +270,15 @@ fn open_data_directory(configuration: &Configuration) -> anyhow::Result<DataDire
 async fn start(
     configuration: Configuration,
     dialer: Arc<dyn Dialer>,
-    entropy: Arc<dyn Entropy>,
+    root_keys: Option<anyhow::Result<RootKeys>>,
+    owner: OwnerToken,
     progress: watch::Sender<Option<String>>,
 ) -> anyhow::Result<(Arc<ManagedNode>, Log, StateStore)> {
+    let entropy: Arc<dyn Entropy> = Arc::new(SystemEntropy);
     let links = Links::open(&configuration, dialer)?;
     let opened = storage::open(&configuration, &entropy, &links.dialer, &progress).await?;
     let (log, store) = (opened.log.clone(), opened.store.clone());
+    owner.set(DataDirectory::existing(&configuration.data_dir)?.new_owner_token(&*entropy)?);
     links.enforce_tls_requirement(&store)?;
     let corruption = CorruptionMonitor::new(&opened.database, &configuration);
     tokio::spawn(corruption.clone().run());
@@ -263,8 +292,7 @@ async fn start(
         ..defaults.checkpoint
     };
     let clock = Arc::new(SystemClock::new());
-    let keys = configuration.root_credentials_file.as_deref();
-    let keys = RootKeys::at_startup(keys, &store).await?;
+    let keys = RootKeys::needed(root_keys, &store)?;
     let options = NodeOptions {
         master_keys: master_keys::open(&configuration)?,
         kms: master_keys::kms_options(&configuration)?,
@@ -309,8 +337,5 @@ async fn start(
     let node = ManagedNode::start(options, parts, progress).await;
     let node = node.inspect_err(|_| corruption.write_marker())?;
     tokio::spawn(corruption.restart_for_rebuild(Arc::clone(&node)));
-    if let Some(keys) = keys {
-        keys.warn_if_ignored(node.gateway());
-    }
     Ok((node, log, store))
 }

@@ -1,8 +1,8 @@
 //! Handles empty and unknown environment variables.
 //!
 //! Compose files and shell scripts often pass `NAME=` for a variable that is not set, so an empty
-//! variable is treated as unset. An unknown `SQUORUM_*` variable is probably a typo and is
-//! reported.
+//! variable is treated as unset. A misspelled setting stops the node, because it may be one that
+//! the operator relies on for security. Any other unknown `SQUORUM_*` variable is reported.
 
 use std::collections::BTreeSet;
 use std::env;
@@ -11,10 +11,17 @@ use std::ffi::OsString;
 use clap::Command;
 use clap::builder::Resettable;
 use squorum_client::connection::ADMIN_VARIABLE;
+use strsim::osa_distance;
 
 const PREFIX: &str = "SQUORUM_";
 /// The variable that sets the log filter. It has no corresponding flag.
 const LOG: &str = "SQUORUM_LOG";
+
+/// Maximum number of edits by which a misspelling differs from the name of a setting.
+const EDITS_MAX: usize = 2;
+/// Minimum length of a name for a mistake in its prefix to count. Shorter names are too likely to
+/// belong to another program.
+const DISTINCTIVE_LENGTH: usize = 16;
 
 /// Makes `command` and its subcommands ignore environment variables that are empty.
 pub(crate) fn without_empty(command: Command) -> Command {
@@ -28,21 +35,54 @@ pub(crate) fn without_empty(command: Command) -> Command {
     command.mut_subcommands(without_empty)
 }
 
-/// Returns the names of any `SQUORUM_*` environment variables that are set but not recognized.
-pub(crate) fn unknown(command: &Command) -> Vec<String> {
-    unknown_among(command, env::vars_os().map(|(name, _)| name))
+/// Returns the names of the `SQUORUM_*` variables that are set but not recognized. Fails if a variable
+/// looks like a misspelled setting.
+pub(crate) fn unknown(command: &Command) -> anyhow::Result<Vec<String>> {
+    let given = env::vars_os().filter(|(_, value)| !value.is_empty());
+    unknown_among(command, given.map(|(name, _)| name))
 }
 
-fn unknown_among(command: &Command, given: impl Iterator<Item = OsString>) -> Vec<String> {
+fn unknown_among(
+    command: &Command,
+    given: impl Iterator<Item = OsString>,
+) -> anyhow::Result<Vec<String>> {
     let mut known = BTreeSet::from([LOG.into(), ADMIN_VARIABLE.into()]);
     collect(command, &mut known);
-    let given = given.filter(|name| !known.contains(name));
-    let mut unknown: Vec<_> = given
-        .filter_map(|name| name.into_string().ok())
-        .filter(|name| name.starts_with(PREFIX) && !is_service_discovery_variable(name))
-        .collect();
-    unknown.sort();
-    unknown
+    let arguments = command.find_subcommand("serve").map(Command::get_arguments);
+    let settings = arguments.into_iter().flatten();
+    let settings = Vec::from_iter(settings.filter_map(|it| it.get_env()?.to_str()));
+    let mut unknown = BTreeSet::new();
+    for name in given.filter(|name| !known.contains(name)) {
+        let name = name.to_string_lossy().into_owned();
+        if is_service_discovery_variable(&name) {
+            continue;
+        }
+        if let Some(setting) = intended(&name, &settings) {
+            anyhow::bail!(
+                "unknown environment variable {}; rename it to {setting}, or remove it",
+                name.escape_debug()
+            );
+        }
+        unknown.extend(name.starts_with(PREFIX).then_some(name));
+    }
+    Ok(unknown.into_iter().collect())
+}
+
+/// Returns the setting that `name` misspells. Another case, or a missing `_FILE` or `_DIRECTORY`, is
+/// a misspelling too.
+fn intended<'a>(name: &str, settings: &[&'a str]) -> Option<&'a str> {
+    let name = name.to_ascii_uppercase();
+    if !name.starts_with(PREFIX) && name.len() < DISTINCTIVE_LENGTH {
+        return None;
+    }
+    let edits = |setting: &str| {
+        let stem = setting
+            .trim_end_matches("_FILE")
+            .trim_end_matches("_DIRECTORY");
+        osa_distance(&name, setting).min(osa_distance(&name, stem))
+    };
+    let nearest = settings.iter().copied().min_by_key(|it| edits(it));
+    nearest.filter(|it| edits(it) <= EDITS_MAX)
 }
 
 fn collect(command: &Command, known: &mut BTreeSet<OsString>) {
@@ -72,9 +112,10 @@ mod tests {
     use crate::Cli;
 
     #[test]
-    fn mistyped_variables_are_found() {
+    fn unknown_variables_are_listed() {
         let given = [
-            "SQUORUM_SEED",
+            "SQUORUM_LONG",
+            "QUORUM_NAME",
             "SQUORUM_SEEDS",
             "SQUORUM_LOG",
             "SQUORUM_ADMIN",
@@ -87,6 +128,31 @@ mod tests {
             "PATH",
         ];
         let unknown = unknown_among(&Cli::command(), given.into_iter().map(OsString::from));
-        assert_eq!(unknown, ["SQUORUM_ADDRESS", "SQUORUM_SEED"]);
+        assert_eq!(
+            unknown.ok(),
+            Some(vec!["SQUORUM_ADDRESS".into(), "SQUORUM_LONG".into()])
+        );
+    }
+
+    #[test]
+    fn every_single_edit_of_a_security_setting_is_an_error() {
+        let command = Cli::command();
+        for setting in ["SQUORUM_ROOT_CREDENTIALS_FILE", "SQUORUM_REQUIRE_TLS"] {
+            let mut mistakes = vec![setting.to_lowercase(), setting.replace("_FILE", "") + "X"];
+            for at in 0..setting.len() {
+                let (before, after) = setting.split_at(at);
+                mistakes.push(format!("{before}{}", &after[1..]));
+                mistakes.push(format!("{before}X{after}"));
+                mistakes.push(format!("{before}X{}", &after[1..]));
+            }
+            for mistake in mistakes {
+                let result = unknown_among(&command, [OsString::from(&mistake)].into_iter());
+                let error = result.err().map(|it| it.to_string()).unwrap_or_default();
+                assert!(
+                    error.contains(&format!("to {setting},")),
+                    "{mistake}: {error}"
+                );
+            }
+        }
     }
 }

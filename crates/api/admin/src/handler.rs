@@ -38,7 +38,6 @@ pub(crate) struct AdminHandler {
     console: Console,
     router: Router,
     state: AdminState,
-    is_loopback_only: bool,
 }
 
 impl Handler for AdminHandler {
@@ -76,13 +75,12 @@ fn response_of(reply: Reply, connection: &Connection) -> Response<ResponseBody> 
 }
 
 impl AdminHandler {
-    pub(crate) fn new(state: AdminState, is_loopback_only: bool) -> AdminHandler {
+    pub(crate) fn new(state: AdminState) -> AdminHandler {
         let router = Router::new();
         AdminHandler {
             console: Console::new(),
             router,
             state,
-            is_loopback_only,
         }
     }
 
@@ -138,13 +136,13 @@ impl AdminHandler {
             name: format!("{} {}", head.method, head.uri.path()),
         };
         let Some(running) = self.state.running() else {
-            return call.respond_during_startup().await;
+            return call.respond_during_startup(connection).await;
         };
         let gateway = &**running.node.gateway();
         let mut random = [0; 16];
         gateway.entropy().fill(&mut random);
         let exposure = Exposure {
-            is_loopback_only: self.is_loopback_only,
+            is_loopback_only: connection.is_loopback_only(),
             is_authentication_enabled: running.node.access() == AccessState::Closed,
         };
         let route = call.matched.route;

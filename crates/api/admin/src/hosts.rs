@@ -8,11 +8,9 @@
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Hosts {
     Allowed,
-    /// For the routes that scrapers and scripts already call under any name. Do not use it for a
-    /// new route.
+    /// Any name, unless the admin port listens only on a loopback address. This is for the routes
+    /// that scrapers and scripts already call under any name. Do not use it for a new route.
     Any,
-    /// Any name, unless the admin port listens only on a loopback address.
-    AnyUnlessLoopback,
     /// Any name once authentication is enabled, because the console must then be able to show its
     /// sign-in form.
     AnyOnceAuthenticated,
@@ -30,8 +28,7 @@ pub(crate) struct Exposure {
 pub(crate) fn needs_known_host(hosts: Hosts, exposure: Exposure) -> bool {
     match hosts {
         Hosts::Allowed => true,
-        Hosts::Any => false,
-        Hosts::AnyUnlessLoopback => exposure.is_loopback_only,
+        Hosts::Any => exposure.is_loopback_only,
         Hosts::AnyOnceAuthenticated => !exposure.is_authentication_enabled,
     }
 }

@@ -16,6 +16,7 @@
 //!
 //! The request and response types are defined in `squorum-admin-api`.
 
+mod authentication;
 mod console;
 mod diagnosis;
 #[cfg(test)]
@@ -40,6 +41,7 @@ mod subscription_watch;
 mod visible_queues;
 mod visible_topics;
 
+pub use self::authentication::AuthenticationSettings;
 pub use self::metrics::LostLines;
 pub use self::owner::OwnerToken;
 pub use self::port::AdminPort;

@@ -11,6 +11,7 @@ use http::{HeaderMap, StatusCode};
 use serde_json::Value;
 use squorum_admin_api::SERVICE;
 use squorum_admin_api::session::SessionCaller;
+use squorum_http::Connection;
 use squorum_identities::AccessState;
 use squorum_pipeline::Backend;
 use squorum_pipeline::{
@@ -26,7 +27,7 @@ use squorum_types::{AccountId, QueueArn, QueueName, Region};
 
 use crate::reply::{Reply, RouteError};
 use crate::router::Matched;
-use crate::routes::{AuditedResponse, RouteHandler, Rule, Target};
+use crate::routes::{AuditedResponse, BACKUP, BACKUP_SECRETS, RouteHandler, Rule, Target};
 use crate::state::AdminState;
 use crate::visible_queues::visible_queues;
 use crate::visible_topics::{TOPIC, topic_or_cluster, visible_topics};
@@ -53,16 +54,23 @@ pub(crate) struct Loaded {
 
 impl RouteCall<'_> {
     /// Handles a request that arrives while the node is still starting. The request pipeline does
-    /// not exist yet at that point, so access keys cannot be verified.
-    pub(crate) async fn respond_during_startup(&self) -> Reply {
+    /// not exist yet at that point, so access keys cannot be verified, and a node that requires
+    /// authentication shows its status and metrics only to its owner.
+    pub(crate) async fn respond_during_startup(&self, connection: &Connection) -> Reply {
+        let (headers, settings) = (&self.head.headers, &self.state.authentication);
+        let is_owner = self.state.owner.is_present_in(headers);
         match self.matched.route.rule {
             Rule::Public => self.handle(None, Authorized::new(Target::default())).await,
             _ if self.lacks_tls => Reply::rejection(AccessError::PlainHttp),
-            Rule::Status(_) | Rule::Metrics(_) => {
-                self.handle(None, Authorized::new(Target::default())).await
+            _ if !is_owner
+                && settings.required.is_none()
+                && let Err(error) =
+                    (settings.allowed_hosts).check(headers, connection.is_loopback_only()) =>
+            {
+                Reply::rejection(error)
             }
-            Rule::Owner if !self.state.owner.is_present_in(&self.head.headers) => {
-                Reply::rejection(AccessError::OwnerRequired)
+            Rule::Status(_) | Rule::Metrics(_) if is_owner || settings.required.is_none() => {
+                self.handle(None, Authorized::new(Target::default())).await
             }
             _ => Reply::text(
                 StatusCode::SERVICE_UNAVAILABLE,
@@ -145,6 +153,7 @@ impl Port for RouteCall<'_> {
                     .is_ok_and(|it| it.state == AccessState::Open);
                 !is_open && self.head.headers.contains_key(AUTHORIZATION)
             }
+            _ if self.state.authentication.required.is_some() => true,
             // Use the local replica to check whether authentication is disabled. If we waited for a
             // quorum here, the monitoring routes would stop working during an outage.
             _ if route.works_without_quorum()
@@ -327,6 +336,15 @@ impl Operation for RouteCall<'_> {
             let visible = visible_topics(call, permission).await?;
             loaded = loaded.map(|mut loaded| {
                 loaded.target.visible_topics = Some(visible);
+                loaded
+            });
+        }
+        if self.matched.route.rule == Rule::Cluster(BACKUP)
+            && call.requester().is_enforced()
+            && !call.allows(BACKUP_SECRETS, &self.describe(call, &(), &loaded)?)?
+        {
+            loaded = loaded.map(|mut loaded| {
+                loaded.target.hides_secrets = true;
                 loaded
             });
         }

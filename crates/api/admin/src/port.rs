@@ -78,7 +78,7 @@ impl AdminPort {
 
     async fn serve_until(self, state: AdminState, shutdown: BoxFuture<'static, ()>) {
         let monitor = Box::pin(state.clone().monitor());
-        let handler = AdminHandler::new(state, self.local_address().ip().is_loopback());
+        let handler = AdminHandler::new(state);
         tokio::select! {
             () = self.0.run(Arc::new(handler), shutdown) => {}
             () = monitor => {}

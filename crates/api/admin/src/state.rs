@@ -13,7 +13,7 @@ use crate::metrics::{
 use crate::outcomes::published;
 use crate::running::Running;
 use crate::subscription_watch::SubscriptionWatch;
-use crate::{OwnerToken, handover, quotas};
+use crate::{AuthenticationSettings, OwnerToken, handover, quotas};
 
 /// The state of the resources that `--resources` declares.
 #[derive(Clone, Debug)]
@@ -39,6 +39,7 @@ pub struct AdminState {
     pub has_console: bool,
     pub lost_lines: fn() -> LostLines,
     pub owner: OwnerToken,
+    pub authentication: Arc<AuthenticationSettings>,
     /// A handle to the admin port's own HTTP server.
     pub port: squorum_http::ServerHandle,
     /// The certificate presented to clients, if TLS is configured.
@@ -57,6 +58,12 @@ impl AdminState {
     pub fn health(&self) -> Health {
         match self.running() {
             Some(running) => match running.node.health() {
+                health
+                    if health.ready
+                        && let Some(refusal) = self.authentication.refusal(&running) =>
+                {
+                    Health::not_ready(refusal.to_string())
+                }
                 health if health.ready && self.declared.borrow().is_pending => {
                     Health::not_ready("the node is creating the declared resources".to_owned())
                 }
@@ -98,7 +105,7 @@ impl AdminState {
         self.running.borrow().is_none() && self.progress.borrow().is_none()
     }
 
-    /// Records the history of the queues and watches the subscriptions while the node is running.
+    /// Runs the admin port's background work while the node is running.
     pub(crate) async fn monitor(mut self) {
         let running = self
             .running
@@ -109,7 +116,8 @@ impl AdminState {
         if let Some(running) = running {
             tokio::join!(
                 (running.node.monitor).record_history(|| published(&running.server.topics())),
-                self.subscriptions.run(&running)
+                self.subscriptions.run(&running),
+                self.authentication.install_root_keys(&running)
             );
         }
         std::future::pending().await

@@ -85,6 +85,11 @@ impl Connection {
         self.peers
     }
 
+    /// Returns `true` if the connection's listener can be reached only from this machine.
+    pub fn is_loopback_only(&self) -> bool {
+        self.source.is_loopback_only
+    }
+
     /// Charges the connection to the caller of the current request.
     pub fn identify(&self, claimant: Claimant) {
         self.exchange.set_claimant(claimant);

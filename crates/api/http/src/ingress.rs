@@ -49,10 +49,7 @@ impl From<SocketAddr> for Listener {
 #[derive(Clone, Default)]
 pub struct Ingress {
     pub listeners: Vec<Listener>,
-    /// The proxies whose `X-Forwarded-For` and `X-Forwarded-Proto` headers are trusted.
-    ///
-    /// If the list is not empty, PROXY headers are accepted only from these addresses. Otherwise, a
-    /// listener that requires PROXY headers accepts them from any address.
+    /// The proxies whose PROXY, `X-Forwarded-For` and `X-Forwarded-Proto` headers are trusted.
     pub trusted_proxies: Vec<IpNet>,
     /// Maps endpoint IDs to network names. A load balancer sends the endpoint ID in its PROXY
     /// header.
@@ -84,11 +81,6 @@ impl Ingress {
     pub(crate) fn trusts(&self, address: IpAddr) -> bool {
         let mut networks = self.trusted_proxies.iter();
         networks.any(|network| network.contains(&address))
-    }
-
-    /// Returns `true` if PROXY headers from `address` are accepted.
-    pub(crate) fn accepts_proxy_headers_from(&self, address: IpAddr) -> bool {
-        self.trusted_proxies.is_empty() || self.trusts(address)
     }
 }
 

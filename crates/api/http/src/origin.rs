@@ -49,6 +49,8 @@ pub(crate) struct Source {
     origin: Origin,
     /// Whether the peer is a trusted proxy, which may forward requests for other clients.
     is_trusted_proxy: bool,
+    /// Whether the listener accepts connections only from this machine.
+    pub(crate) is_loopback_only: bool,
 }
 
 impl Source {
@@ -66,7 +68,7 @@ impl Source {
         if !listener.requires_proxy_header {
             return Ok(source);
         }
-        if !ingress.accepts_proxy_headers_from(source.origin.address) {
+        if !ingress.trusts(source.origin.address) {
             return Err(ProxyHeaderError::Untrusted);
         }
         let header = proxy_header::receive(stream, header_timeout).await?;
@@ -79,6 +81,7 @@ impl Source {
         let address = address.to_canonical();
         Source {
             is_trusted_proxy: ingress.trusts(address),
+            is_loopback_only: listener.address.ip().to_canonical().is_loopback(),
             origin: Origin {
                 address,
                 endpoint: listener.name.clone(),
@@ -114,6 +117,7 @@ impl Source {
                         network,
                         is_secure: client.is_encrypted,
                     },
+                    ..self
                 }
             }
         }

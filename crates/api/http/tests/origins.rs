@@ -135,7 +135,7 @@ async fn a_connection_without_a_required_header_is_closed() {
         head_timeout: Duration::from_millis(50),
         ..LIMITS
     };
-    let [plain, behind] = serve(&[], soon).await;
+    let [plain, behind] = serve(&["127.0.0.0/8"], soon).await;
     let begun = &version_1()[..20];
     for bytes in [REQUEST, b"PROXY TCP4\r\n", begun, b""] {
         assert_eq!(
@@ -154,13 +154,10 @@ async fn a_connection_without_a_required_header_is_closed() {
 }
 
 #[tokio::test]
-async fn proxy_headers_are_restricted_only_if_trusted_proxies_are_configured() {
+async fn proxy_headers_are_accepted_only_from_trusted_proxies() {
     let header = [&version_1(), REQUEST].concat();
     let [_, behind] = serve(&[], LIMITS).await;
-    assert_eq!(
-        response_to(behind, [header.as_slice()]).await,
-        "192.0.2.1 behind"
-    );
+    assert_eq!(response_to(behind, [header.as_slice()]).await, "");
     let [_, behind] = serve(&["10.0.0.0/8"], LIMITS).await;
     assert_eq!(response_to(behind, [header.as_slice()]).await, "");
 }

@@ -40,7 +40,8 @@ impl fmt::Debug for Authentication {
 impl Pipeline {
     /// Authenticates a request.
     ///
-    /// If the cluster has no root keys, the request is accepted without any checks. If the cluster
+    /// A node that requires authentication rejects the request while its cluster does not. Otherwise,
+    /// if the cluster has no root keys, the request is accepted without any checks. If the cluster
     /// has root keys but authentication is not enabled yet, the signature is checked but not
     /// enforced. In that case, we record any failure and accept the request anyway.
     pub(crate) async fn authenticate(
@@ -57,6 +58,10 @@ impl Pipeline {
         };
         let mut requester = Requester::unchecked(identities);
         if let Some(access) = access {
+            let required = self.options.authentication_required;
+            if let Some(required) = required.filter(|it| it.is_unmet(access.state)) {
+                return Err(AccessError::AuthenticationRequired(required));
+            }
             (requester.state, requester.revision) = (access.state, access.revision);
         }
         let verified = match &method {

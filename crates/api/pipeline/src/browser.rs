@@ -7,9 +7,10 @@
 
 use std::net::IpAddr;
 
-use http::header::{HOST, ORIGIN};
+use http::header::{AUTHORIZATION, HOST, ORIGIN};
+use http::request::Parts;
 use http::uri::Authority;
-use http::{HeaderMap, Uri};
+use http::{HeaderMap, Method, Uri};
 
 use crate::AccessError;
 
@@ -96,6 +97,14 @@ impl AllowedHosts {
             None => *name == host,
         })
     }
+}
+
+/// Returns `true` if a request may have come from a web page without an `Origin` header.
+///
+/// Browsers add that header to all but GET and HEAD requests, in which a page can also imitate a
+/// signature. Only the other signed requests, which are those of the SDKs, are certain to reveal a page.
+pub fn may_hide_browser(head: &Parts) -> bool {
+    matches!(head.method, Method::GET | Method::HEAD) || !head.headers.contains_key(AUTHORIZATION)
 }
 
 fn authority_of(url: &str) -> Option<Authority> {

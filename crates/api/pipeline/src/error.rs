@@ -35,6 +35,9 @@ pub enum AccessError {
          one of its nodes to create the root access keys."
     )]
     AuthenticationNotSetUp,
+    /// The status is 503, because another node may be able to serve the request.
+    #[error("This node rejects all clients, because {0}.")]
+    AuthenticationRequired(crate::AuthenticationRequired),
     /// The action requires the token in the node's data directory.
     #[error(
         "Only the owner of the node's data directory can perform this action. Run `squorum \
@@ -134,7 +137,9 @@ impl AccessError {
             | AccessError::ReceiveFromBrowser
             | AccessError::UnknownHost => "AccessDenied",
             AccessError::RateExceeded { .. } => "Throttling",
-            AccessError::Unavailable => "ServiceUnavailable",
+            AccessError::Unavailable | AccessError::AuthenticationRequired(_) => {
+                "ServiceUnavailable"
+            }
             AccessError::Internal => "InternalFailure",
         }
     }
@@ -148,7 +153,9 @@ impl AccessError {
             {
                 400
             }
-            AccessError::Unavailable | AccessError::WebIdentity(TokenError::Unavailable) => 503,
+            AccessError::Unavailable
+            | AccessError::AuthenticationRequired(_)
+            | AccessError::WebIdentity(TokenError::Unavailable) => 503,
             AccessError::RateExceeded { .. } | AccessError::WebIdentity(_) => 400,
             AccessError::Internal => 500,
             _ => 403,

@@ -48,7 +48,10 @@ impl Rejections {
             E::OwnerRequired => owner_only,
             E::PlainHttp => tls_required,
             E::CrossOrigin | E::UnknownHost | E::ReceiveFromBrowser => browser,
-            E::RateExceeded { .. } | E::Unavailable | E::Internal => return,
+            E::RateExceeded { .. }
+            | E::AuthenticationRequired(_)
+            | E::Unavailable
+            | E::Internal => return,
         };
         counter.increment();
     }

@@ -16,7 +16,10 @@ use crate::metrics::Rejections;
 use crate::queue::QueuePolicies;
 use crate::rate_limit::RateLimiter;
 use crate::turns::Turns;
-use crate::{AccessError, AllowedHosts, Call, Port, RejectionCounts, Request, Requester, Served};
+use crate::{
+    AccessError, AllowedHosts, AuthenticationRequired, Call, Port, RejectionCounts, Request,
+    Requester, Served,
+};
 
 /// Maximum number of concurrent changes to the metadata. The metadata group applies changes in order
 /// of arrival, so this limits how many changes of one caller can be ahead of another caller's.
@@ -26,6 +29,8 @@ const CHANGE_WAIT_MAX: Duration = Duration::from_secs(10);
 /// Node settings that apply to every request.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
+    /// The reason for which the node rejects all clients unless authentication is enabled.
+    pub authentication_required: Option<AuthenticationRequired>,
     pub allowed_hosts: AllowedHosts,
     /// The OIDC issuers whose tokens authenticate a caller.
     pub issuers: squorum_oidc::Verifier,

@@ -41,11 +41,11 @@ pub use self::aws_managed::{AWS_MANAGED, AwsManaged};
 pub use self::credential::{Credential, LastUse, ScopedKey, is_same_secret};
 pub use self::credentials_file::{CredentialsFileError, Profile, check_root_keys};
 pub use self::denials::{ObservedDenial, ObservedDenials};
-pub use self::owner::Owner;
+pub use self::owner::{Owner, OwnerRemovals};
 pub use self::resolve::{CredentialError, policy_key, resolve, role_principal, user_principal};
 pub use self::service::{Access, AccessState, Identities};
 pub use self::session::{SessionCredentials, sign_token, verify_token};
 pub use self::setup::{
-    AuthSetupError, RootKey, bootstrap_change, enable_authentication, new_root_key, prepare,
-    root_keys_digest,
+    AuthSetupError, RootKey, bootstrap_change, enable_authentication, install_root_keys,
+    new_root_key, prepare, root_keys_digest,
 };

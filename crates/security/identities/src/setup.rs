@@ -17,7 +17,7 @@ use squorum_records::{Change, ChangeError, Record, RecordError, RecordKey, Recor
 /// rotation.
 const ROOT_KEYS_MAX: usize = 2;
 
-/// A newly created root access key. The secret is shown to the operator only once.
+/// A root access key with its secret.
 #[derive(Clone, PartialEq, Eq)]
 pub struct RootKey {
     pub account: AccountId,
@@ -41,24 +41,59 @@ impl From<RecordError> for AuthSetupError {
     }
 }
 
-/// Creates a root access key for the default account and for each of `accounts`. Returns no keys if
-/// the cluster has already been prepared.
+/// Creates a root access key for the default account and for each of `accounts`. In a cluster that
+/// is already prepared, only the accounts without a root user get one. Returns no keys once
+/// authentication is enabled.
 pub async fn prepare(
     identities: &dyn Records,
-    accounts: BTreeSet<AccountId>,
+    mut accounts: BTreeSet<AccountId>,
 ) -> Result<Vec<RootKey>, AuthSetupError> {
-    let access = identities.get::<Access>(&RecordKey::access())?;
-    if access.is_some_and(|access| access.value.state() != AccessState::Open) {
-        return Ok(Vec::new());
-    }
+    let state = state(identities)?;
+    accounts.insert(AccountId::default());
     let mut keys = Vec::new();
-    for account in accounts.into_iter().chain([AccountId::default()]) {
-        if !keys.iter().any(|key: &RootKey| key.account == account) {
+    for account in accounts {
+        let is_needed = match state {
+            AccessState::Open => true,
+            AccessState::Prepared => identities.read(&RecordKey::root(&account))?.is_none(),
+            AccessState::Closed => false,
+        };
+        if is_needed {
             keys.push(new_root_key(identities, account).await?);
         }
     }
-    // Write the access record last, because the new keys are not accepted until it exists. If we
-    // fail before this point, a retry simply creates new keys.
+    match state {
+        AccessState::Open => activate(identities, keys).await,
+        AccessState::Prepared | AccessState::Closed => Ok(keys),
+    }
+}
+
+/// Prepares the cluster with the operator's own root access keys, and returns them. Returns no keys
+/// if the cluster already has some, because adding a key could revive one that was revoked.
+pub async fn install_root_keys(
+    identities: &dyn Records,
+    keys: &[RootKey],
+) -> Result<Vec<RootKey>, AuthSetupError> {
+    if keys.is_empty() || state(identities)? != AccessState::Open {
+        return Ok(Vec::new());
+    }
+    for key in keys {
+        let stored = identities.update(|| Ok((with_root_key(identities, key)?, ())));
+        stored.await.map_err(AuthSetupError::Change)?;
+    }
+    activate(identities, keys.to_vec()).await
+}
+
+fn state(identities: &dyn Records) -> Result<AccessState, RecordError> {
+    let access = identities.get::<Access>(&RecordKey::access())?;
+    Ok(access.map_or(AccessState::Open, |access| access.value.state()))
+}
+
+/// Writes the access record, without which the stored `keys` are not accepted. If a caller fails
+/// before this step, a retry simply stores its keys again.
+async fn activate(
+    identities: &dyn Records,
+    keys: Vec<RootKey>,
+) -> Result<Vec<RootKey>, AuthSetupError> {
     let access = Access {
         state: AccessState::Prepared.into(),
         session_key: random_secret(identities.entropy()),
@@ -117,6 +152,9 @@ fn with_root_key(identities: &dyn Records, key: &RootKey) -> Result<Change, Reco
     let root = identities.get::<Root>(&record)?;
     let mut root = root.unwrap_or_else(|| Record::new(new_root(&key.account, now)));
     let mut change = Change::default();
+    if (root.value.access_keys.iter()).any(|it| it.id == key.access_key_id) {
+        return Ok(change);
+    }
     if root.value.access_keys.len() >= ROOT_KEYS_MAX {
         let oldest = root.value.access_keys.remove(0);
         let owner = RecordKey::access_key_owner(&oldest.id);
@@ -218,6 +256,35 @@ mod tests {
     use super::*;
     use crate::Identities;
     use squorum_records::testing::InMemory;
+
+    #[tokio::test]
+    async fn given_keys_are_installed_only_in_a_cluster_without_keys() {
+        let identities = InMemory::default();
+        let given = |id: &str| RootKey {
+            account: AccountId::default(),
+            access_key_id: id.to_owned(),
+            secret: "0123456789abcdef".to_owned(),
+        };
+        let first = [given("first")];
+        assert_eq!(install_root_keys(&identities, &first).await.unwrap(), first);
+        assert_eq!(
+            install_root_keys(&identities, &[given("second")])
+                .await
+                .unwrap(),
+            []
+        );
+        assert_eq!(state(&identities), Ok(AccessState::Prepared));
+
+        // Only an account that the file did not cover gets a generated key.
+        let other = AccountId::parse("111122223333").unwrap();
+        let keys = prepare(&identities, [other.clone()].into()).await.unwrap();
+        assert_eq!(
+            Vec::from_iter(keys.into_iter().map(|it| it.account)),
+            [other]
+        );
+        assert!(identities.credential("first", None).is_ok());
+        assert!(identities.credential("second", None).is_err());
+    }
 
     #[tokio::test]
     async fn root_keys_must_exist_before_authentication_is_enabled() {

@@ -111,7 +111,8 @@ pub(crate) struct ServeArguments {
 
     /// Endpoints that require a PROXY protocol header on every connection
     ///
-    /// Each NAME must be an endpoint name from --listen.
+    /// Each NAME must be an endpoint name from --listen. Only the addresses in --trusted-proxies can
+    /// connect to such an endpoint.
     #[arg(
         long,
         env = "SQUORUM_PROXY_PROTOCOL",
@@ -250,16 +251,13 @@ pub(crate) struct ServeArguments {
     #[arg(help_heading = TLS)]
     pub(super) tls_key: Option<PathBuf>,
 
-    /// Reject unencrypted HTTP requests, except for health checks
-    #[arg(
-        long,
-        env = "SQUORUM_REQUIRE_TLS",
-        default_value_t = false,
-        value_parser = BoolishValueParser::new()
-    )]
+    /// Reject unencrypted HTTP requests, except for health checks [default: true if
+    /// --tls-certificate is set]
+    #[arg(long, env = "SQUORUM_REQUIRE_TLS", value_name = "true|false")]
+    #[arg(num_args = 0..=1, default_missing_value = "true")]
+    #[arg(value_parser = BoolishValueParser::new(), hide_possible_values = true)]
     #[arg(help_heading = TLS)]
-    #[serde(default)]
-    pub(super) require_tls: bool,
+    pub(super) require_tls: Option<bool>,
 
     /// File with the secret that authenticates and encrypts all connections between nodes
     ///
@@ -277,11 +275,21 @@ pub(crate) struct ServeArguments {
     #[arg(help_heading = TLS)]
     pub(super) cluster_tls_directory: Option<PathBuf>,
 
-    /// File containing the root access keys for a new cluster
+    /// Serve other machines although the cluster does not require authentication
     ///
-    /// The file uses the same format as `~/.aws/credentials`. If this is set when the cluster is
-    /// bootstrapped, authentication is enabled from the start, and the cluster accepts only signed
-    /// requests.
+    /// Anyone who can reach the node then has full access. Without this setting, such a cluster
+    /// serves only through loopback addresses, and its peer ports need a cluster secret or
+    /// certificates unless they listen on loopback.
+    #[arg(long, env = "SQUORUM_ALLOW_UNAUTHENTICATED", value_name = "true|false")]
+    #[arg(num_args = 0..=1, default_missing_value = "true")]
+    #[arg(value_parser = BoolishValueParser::new(), hide_possible_values = true)]
+    #[arg(help_heading = ACCESS)]
+    pub(super) allow_unauthenticated: Option<bool>,
+
+    /// Private file containing the root access keys, in the format of `~/.aws/credentials`
+    ///
+    /// A new cluster requires authentication from the start. If an existing cluster does not, the
+    /// node rejects clients until `squorum secure` has installed these keys and enabled it.
     #[arg(long, env = "SQUORUM_ROOT_CREDENTIALS_FILE", value_name = "FILE")]
     #[arg(help_heading = ACCESS)]
     pub(super) root_credentials_file: Option<PathBuf>,
@@ -351,12 +359,12 @@ pub(crate) struct ServeArguments {
     #[arg(
         long,
         env = "SQUORUM_ALLOW_UNSIGNED_UNSUBSCRIBE",
-        default_value_t = false,
-        value_parser = BoolishValueParser::new()
+        value_name = "true|false"
     )]
+    #[arg(num_args = 0..=1, default_missing_value = "true")]
+    #[arg(value_parser = BoolishValueParser::new(), hide_possible_values = true)]
     #[arg(help_heading = ACCESS)]
-    #[serde(default)]
-    pub(super) allow_unsigned_unsubscribe: bool,
+    pub(super) allow_unsigned_unsubscribe: Option<bool>,
 
     /// File of master keys for encryption at rest
     ///
@@ -535,12 +543,12 @@ pub(crate) struct ServeArguments {
     #[arg(
         long,
         env = "SQUORUM_IMMEDIATE_RECREATE_AND_PURGE",
-        default_value_t = false,
-        value_parser = BoolishValueParser::new()
+        value_name = "true|false"
     )]
+    #[arg(num_args = 0..=1, default_missing_value = "true")]
+    #[arg(value_parser = BoolishValueParser::new(), hide_possible_values = true)]
     #[arg(help_heading = SPECIAL)]
-    #[serde(default)]
-    pub(super) immediate_recreate_and_purge: bool,
+    pub(super) immediate_recreate_and_purge: Option<bool>,
 
     /// Create a queue when a request refers to one that does not exist
     ///
@@ -548,15 +556,11 @@ pub(crate) struct ServeArguments {
     /// and is a FIFO queue if its name ends in `.fifo`. The caller needs the `sqs:CreateQueue`
     /// permission, and quotas apply. The setting affects only the requests that are sent to this
     /// node.
-    #[arg(
-        long,
-        env = "SQUORUM_AUTO_CREATE_QUEUES",
-        default_value_t = false,
-        value_parser = BoolishValueParser::new()
-    )]
+    #[arg(long, env = "SQUORUM_AUTO_CREATE_QUEUES", value_name = "true|false")]
+    #[arg(num_args = 0..=1, default_missing_value = "true")]
+    #[arg(value_parser = BoolishValueParser::new(), hide_possible_values = true)]
     #[arg(help_heading = SPECIAL)]
-    #[serde(default)]
-    pub(super) auto_create_queues: bool,
+    pub(super) auto_create_queues: Option<bool>,
 
     /// Start even if the write-ahead log has lost acknowledged data
     ///
@@ -626,10 +630,12 @@ impl ServeArguments {
             log_format: self.log_format.or(file.log_format),
             tls_certificate: self.tls_certificate.or(file.tls_certificate),
             tls_key: self.tls_key.or(file.tls_key),
-            require_tls: self.require_tls || file.require_tls,
+            require_tls: self.require_tls.or(file.require_tls),
+            allow_unauthenticated: self.allow_unauthenticated.or(file.allow_unauthenticated),
             allowed_hosts: either(self.allowed_hosts, file.allowed_hosts),
-            allow_unsigned_unsubscribe: self.allow_unsigned_unsubscribe
-                || file.allow_unsigned_unsubscribe,
+            allow_unsigned_unsubscribe: self
+                .allow_unsigned_unsubscribe
+                .or(file.allow_unsigned_unsubscribe),
             master_key_file: self.master_key_file.or(file.master_key_file),
             kms_endpoint: self.kms_endpoint.or(file.kms_endpoint),
             kms_key: self.kms_key.or(file.kms_key),
@@ -679,9 +685,10 @@ impl ServeArguments {
                 .max_connections_per_address
                 .or(file.max_connections_per_address),
             connection_memory_mib: self.connection_memory_mib.or(file.connection_memory_mib),
-            immediate_recreate_and_purge: self.immediate_recreate_and_purge
-                || file.immediate_recreate_and_purge,
-            auto_create_queues: self.auto_create_queues || file.auto_create_queues,
+            immediate_recreate_and_purge: self
+                .immediate_recreate_and_purge
+                .or(file.immediate_recreate_and_purge),
+            auto_create_queues: self.auto_create_queues.or(file.auto_create_queues),
             accept_loss: self.accept_loss,
         }
     }

@@ -153,7 +153,9 @@ impl ServeArguments {
             "tls-certificate and tls-key must be set together"
         );
         anyhow::ensure!(
-            self.tls_certificate.is_some() || !self.require_tls || !self.trusted_proxies.is_empty(),
+            self.tls_certificate.is_some()
+                || self.require_tls != Some(true)
+                || !self.trusted_proxies.is_empty(),
             "require-tls needs either tls-certificate or trusted-proxies; set \
              tls-certificate and tls-key to serve TLS on this node, or set trusted-proxies \
              if a proxy terminates TLS"

@@ -33,6 +33,11 @@ impl ServeArguments {
                  balanced=0.0.0.0:9327"
             );
         }
+        anyhow::ensure!(
+            self.proxy_protocol.is_empty() || !self.trusted_proxies.is_empty(),
+            "proxy-protocol needs trusted-proxies, because any client could otherwise choose its \
+             own address; set trusted-proxies to the addresses of the load balancers"
+        );
         let trusted_proxies = self.trusted_proxies.iter().map(|text| {
             proxies(text).with_context(|| {
                 format!(

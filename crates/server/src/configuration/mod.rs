@@ -12,6 +12,7 @@ mod ingress;
 mod limits;
 mod memory;
 mod oidc;
+mod openness;
 mod origin;
 mod paths;
 mod push;
@@ -57,6 +58,7 @@ pub(crate) struct Configuration {
     pub(crate) log_format: LogFormat,
     pub(crate) tls: Option<PairFiles>,
     pub(crate) require_tls: bool,
+    allow_unauthenticated: bool,
     pub(crate) allowed_hosts: Vec<String>,
     pub(crate) allow_unsigned_unsubscribe: bool,
     pub(crate) master_key_file: Option<PathBuf>,
@@ -101,6 +103,7 @@ impl Configuration {
     pub(crate) fn pipeline_options(&self) -> anyhow::Result<squorum_pipeline::Options> {
         let allowed_hosts = AllowedHosts::new(&self.allowed_hosts, self.public_url.as_deref());
         Ok(squorum_pipeline::Options {
+            authentication_required: self.authentication_required(),
             allowed_hosts: allowed_hosts.map_err(anyhow::Error::msg)?,
             issuers: self.oidc.open()?,
             allows_unsigned_unsubscribe: self.allow_unsigned_unsubscribe,
@@ -174,13 +177,14 @@ impl ServeArguments {
             admin_listen: listen(given.admin_listen, ADMIN_PORT_DEFAULT),
             console: given.console.unwrap_or(Switch::On),
             log_format: given.log_format.unwrap_or_default(),
+            require_tls: (given.require_tls).unwrap_or(given.tls_certificate.is_some()),
             tls: given
                 .tls_certificate
                 .zip(given.tls_key)
                 .map(|(certificate, key)| PairFiles { certificate, key }),
-            require_tls: given.require_tls,
+            allow_unauthenticated: given.allow_unauthenticated.unwrap_or(false),
             allowed_hosts: given.allowed_hosts,
-            allow_unsigned_unsubscribe: given.allow_unsigned_unsubscribe,
+            allow_unsigned_unsubscribe: given.allow_unsigned_unsubscribe.unwrap_or(false),
             master_key_file: given.master_key_file,
             kms: given
                 .kms_endpoint
@@ -196,12 +200,13 @@ impl ServeArguments {
             checkpoint_bytes: bytes(given.checkpoint_mib, recent_writes_mib()),
             log_retention_bytes: bytes(given.log_retention_mib, 256),
             snapshot_bytes_per_second: bytes(given.snapshot_mib_per_second, 16),
-            immediate_recreate_and_purge: given.immediate_recreate_and_purge,
-            auto_create_queues: given.auto_create_queues,
+            immediate_recreate_and_purge: given.immediate_recreate_and_purge.unwrap_or(false),
+            auto_create_queues: given.auto_create_queues.unwrap_or(false),
             accept_loss: given.accept_loss,
             open_files: OpenFiles::default(),
         };
-        check_addresses(&configuration).map(|()| configuration)
+        check_addresses(&configuration)?;
+        configuration.check_peer_port().map(|()| configuration)
     }
 }
 

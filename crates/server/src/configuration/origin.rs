@@ -107,6 +107,10 @@ impl Configuration {
             ("tls-certificate", file(&certificate)),
             ("tls-key", file(&key)),
             ("require-tls", self.require_tls.to_string()),
+            (
+                "allow-unauthenticated",
+                self.allow_unauthenticated.to_string(),
+            ),
             ("allowed-hosts", self.allowed_hosts.join(",")),
             (
                 "allow-unsigned-unsubscribe",

@@ -63,16 +63,17 @@ Whether credentials are required depends on the cluster's authentication mode:
 | Enabled | Required | Required |
 
 In every mode, `/access` requires the owner token and the health checks require no credentials. Until
-authentication is enabled, any client that can reach the admin port can read every message.
+authentication is enabled, a node that listens beyond loopback rejects all other requests that lack the owner
+token, unless it has `--allow-unauthenticated`.
 
 When authentication is enabled, a node must be able to reach a quorum in order to verify signatures. Without a
-quorum, it returns 503 for signed requests, but you can still read `/status` with the owner token. Note that a
-node does not require credentials for `/status` and `/metrics` while it is starting. The same applies to a node
-that has been cut off from the cluster since before authentication was enabled.
+quorum, it returns 503 for signed requests, but you can still read `/status` with the owner token. A node that
+needs authentication also accepts only the owner token while it is starting. Any other node serves `/status` and
+`/metrics` without credentials while it is starting.
 
 While authentication is disabled, `/status`, `/metrics`, `/problems`, `/history` and the `/queues` routes that need
-only `squorum:GetStatus` work without a quorum, although their counts may then be out of date. A node that has been
-cut off since before authentication was enabled therefore also serves these routes without credentials.
+only `squorum:GetStatus` work without a quorum, although their counts may then be out of date. A node that may serve
+without authentication keeps doing so on these routes if it was cut off before authentication was enabled.
 
 The node rejects an unauthenticated request that comes from a web page of another origin. Routes such as
 `/problems`, `/schedules` and `/rebalance` also require that such a request names an IP address, `localhost`, the host of `--public-url` or a name

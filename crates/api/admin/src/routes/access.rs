@@ -12,11 +12,12 @@ use squorum_admin_api::access::{
 use squorum_aws::MappingAuthorizer;
 use squorum_functions::records::{each_mapping, is_granted};
 use squorum_identities::{
-    AccessState, AuthSetupError, Identities, enable_authentication, new_root_key, prepare,
+    AccessState, AuthSetupError, Identities, enable_authentication, install_root_keys,
+    new_root_key, prepare,
 };
-use squorum_management::ManagedNode;
 use squorum_management::QueuesOverview;
 use squorum_management::monitor::Freshness;
+use squorum_management::{AdministrationError, ManagedNode};
 use squorum_policy::Policy;
 use squorum_proto::identity::Root;
 use squorum_records::{ChangeError, RecordError, RecordKey, RecordKind, TypedRecords};
@@ -29,7 +30,7 @@ use squorum_types::{AccountId, QueueArn, Timestamp};
 use super::request::JsonBody;
 use super::response::{json, rejection};
 use super::topics::Unavailable;
-use super::{functions, grant, schedule_access, topic_access};
+use super::{functions, grant, nodes, schedule_access, topic_access};
 use crate::running::Running;
 use crate::state::AdminState;
 
@@ -40,13 +41,14 @@ pub(crate) async fn change(
     let Some(running) = state.running() else {
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
-    match Box::pin(apply_step(&running, step)).await {
+    match Box::pin(apply_step(&running, &state.authentication.root_keys, step)).await {
         Ok(keys) => json(&RootKeys {
             root_keys: keys.into_iter().map(to_root_key).collect(),
         }),
         Err(AccessChangeError::Account) => {
             rejection(StatusCode::BAD_REQUEST, "the account ID must be 12 digits")
         }
+        Err(AccessChangeError::PeerPort(error)) => nodes::reject(&running.node, &error),
         Err(AccessChangeError::Grant(error)) => rejection(StatusCode::CONFLICT, &error.to_string()),
         Err(AccessChangeError::Securing(error)) => {
             let status = match &error {
@@ -69,6 +71,7 @@ pub(crate) async fn change(
 enum AccessChangeError {
     Account,
     Grant(Unavailable),
+    PeerPort(AdministrationError),
     Securing(AuthSetupError),
 }
 
@@ -80,15 +83,21 @@ impl<E: Into<AuthSetupError>> From<E> for AccessChangeError {
 
 async fn apply_step(
     running: &Running,
+    given_keys: &[squorum_identities::RootKey],
     step: AccessStep,
 ) -> Result<Vec<squorum_identities::RootKey>, AccessChangeError> {
     let gateway = &**running.node.gateway();
     // Wait for the local replica to catch up with changes that were made through other nodes.
-    gateway.access().await?;
+    let is_enabled = gateway.access().await?.state == AccessState::Closed;
+    if !is_enabled && matches!(step, AccessStep::Prepare | AccessStep::Enable) {
+        let closed = running.node.administration.close_peer_port().await;
+        closed.map_err(AccessChangeError::PeerPort)?;
+    }
     match step {
         AccessStep::Prepare => {
             let accounts = accounts(&running.node).await?;
-            Ok(prepare(gateway, accounts).await?)
+            let installed = install_root_keys(gateway, given_keys).await?;
+            Ok([installed, prepare(gateway, accounts).await?].concat())
         }
         AccessStep::Grant => {
             let granted = async { grant::all(running, &examine(running).await?).await };

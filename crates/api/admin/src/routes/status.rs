@@ -26,6 +26,9 @@ pub(crate) async fn status(State(state): State<AdminState>) -> Response {
         }
         None => status_during_startup(state.startup_status()),
     };
+    if let Some(finding) = (state.running()).and_then(|it| state.authentication.finding(&it)) {
+        status.add(finding);
+    }
     let certificate = state.certificate.as_ref();
     let expiry = certificate.and_then(|certificate| {
         certificate_finding("for client connections", certificate.seconds_left())

@@ -319,7 +319,9 @@ impl SqsHandler {
                     body: &body.bytes,
                     origin: &origin,
                     connection: Some(connection),
-                    needs_known_host: self.entry != Entry::SqsPort,
+                    needs_known_host: self.entry != Entry::SqsPort
+                        || (connection.is_loopback_only()
+                            && squorum_pipeline::may_hide_browser(head)),
                 };
                 let served = self
                     .front_end
