@@ -78,6 +78,6 @@ pub use self::node::{Node, NodeParts, Removal};
 pub use self::operations::{Gateway, Management};
 pub use self::options::{BootstrapKeys, CheckpointOptions, NodeOptions, RebalanceOptions};
 pub use self::quotas::{QuotaObservation, QuotaOptions};
-pub use self::records::{is_bootstrapped, requires_peer_tls};
+pub use self::records::{has_root_keys, is_bootstrapped, requires_peer_tls};
 pub use self::restore_fence::RestoreFence;
 pub use self::traffic::{Client, LastCall, QueueCounters, QueueCounts, QueueTraffic, RecentCalls};

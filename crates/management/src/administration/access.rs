@@ -1,7 +1,52 @@
-//! Status findings about authentication.
+//! The precondition for authentication, and the status findings about it.
 
 use squorum_cluster::{Finding, FindingKind};
 use squorum_identities::AccessState;
+use squorum_node::error::{failed_read, unavailable};
+use squorum_node::requires_peer_tls;
+use squorum_node::workers::require_peer_tls;
+use squorum_records::{ChangeError, Records};
+use squorum_types::Feature;
+
+use super::{Administration, AdministrationError};
+
+impl Administration {
+    /// Closes the peer port before the cluster gets access keys. Fails unless every member has a
+    /// cluster secret or a certificate. During an upgrade, the port closes when that is finished.
+    pub async fn close_peer_port(&self) -> Result<(), AdministrationError> {
+        let (members, groups) = (&self.node.members, &self.gateway.groups);
+        if !self.node.has_peer_port || requires_peer_tls(&groups.store).map_err(failed_read)? {
+            return Ok(());
+        }
+        let (membership, own) = (members.membership.get(), members.node_id());
+        let Some(tls) = &self.node.peer_tls else {
+            return Err(AdministrationError::OpenPeerPort(vec![own]));
+        };
+        let others = membership.members.iter().filter(|it| it.node != own);
+        let nodes = others.clone().map(|member| member.node).collect();
+        let reports = members.new_reports(&nodes).await;
+        let mut unprotected = Vec::new();
+        for member in others {
+            let report = reports.get(&member.node);
+            let report = report.ok_or(AdministrationError::IsNotAlive(member.node))?;
+            if !tls.last_connection_used_tls(report.address.as_ref().unwrap_or(&member.address)) {
+                unprotected.push(member.node);
+            }
+        }
+        if !unprotected.is_empty() {
+            return Err(AdministrationError::OpenPeerPort(unprotected));
+        }
+        if !groups.meta.has_feature(Feature::ClusterSecret) {
+            return Ok(());
+        }
+        let records = &self.gateway.records;
+        match records.commit(require_peer_tls(records.now())).await {
+            // A conflict means that another node has just written the record.
+            Ok(()) | Err(ChangeError::Conflict) => Ok(()),
+            Err(_) => Err(unavailable("could not require TLS between nodes").into()),
+        }
+    }
+}
 
 /// The parts of a cluster through which someone could bypass authentication and policies.
 #[derive(Debug)]
@@ -16,10 +61,10 @@ pub(crate) struct SecurityGaps {
 pub(super) enum PeerPort {
     /// The port requires a certificate, or is not open.
     Protected,
-    /// This node has a certificate, but the cluster does not require TLS yet.
+    /// The cluster does not require TLS yet.
     TlsPending,
-    /// This node has no certificate.
-    Plaintext,
+    /// The cluster cannot require TLS, so that it can return to a release without cluster secrets.
+    AwaitsUpgrade,
 }
 
 /// Returns a finding if authentication is disabled or parts of the cluster are unprotected. The
@@ -49,13 +94,12 @@ fn incomplete_finding(gaps: &SecurityGaps) -> Option<Finding> {
     let peer_port = match gaps.peer_port {
         PeerPort::Protected => None,
         PeerPort::TlsPending => Some((
-            "The peer port accepts unauthenticated connections until the cluster has several \
-             members and all of them have used TLS for ten seconds.",
-            "Check that the other members are running and have certificates.",
+            "The peer port accepts unauthenticated connections until all members use TLS.",
+            "Check that every member is running, and has the same cluster secret or a certificate.",
         )),
-        PeerPort::Plaintext => Some((
-            "The peer port accepts unauthenticated connections.",
-            "Set --cluster-tls-directory on every node.",
+        PeerPort::AwaitsUpgrade => Some((
+            "The peer port accepts unauthenticated connections until the upgrade is finished.",
+            "Upgrade every node, and run `squorum upgrade finish`.",
         )),
     };
     let stored_data = gaps.stored_data.then_some((
@@ -91,13 +135,13 @@ mod tests {
                 peer_port,
                 stored_data,
             })?;
-            let flags = ["--cluster-tls-directory", "--master-key-file"];
+            let flags = ["upgrade finish", "--master-key-file"];
             Some(flags.map(|flag| finding.next_step.contains(flag)))
         };
         assert_eq!(advised(PeerPort::Protected, false), None);
         assert_eq!(advised(PeerPort::Protected, true), Some([false, true]));
         assert_eq!(advised(PeerPort::TlsPending, false), Some([false, false]));
-        assert_eq!(advised(PeerPort::Plaintext, false), Some([true, false]));
-        assert_eq!(advised(PeerPort::Plaintext, true), Some([true, true]));
+        assert_eq!(advised(PeerPort::AwaitsUpgrade, false), Some([true, false]));
+        assert_eq!(advised(PeerPort::AwaitsUpgrade, true), Some([true, true]));
     }
 }

@@ -2,7 +2,8 @@
 
 use super::Administration;
 use squorum_cluster::{Finding, FindingKind};
-use squorum_peer::PeerTls;
+use squorum_peer::{FailedHandshake, PeerTls};
+use squorum_types::Feature;
 
 use super::NodeKeys;
 use super::access::{PeerPort, SecurityGaps};
@@ -104,13 +105,13 @@ impl Administration {
         let Some(encryption) = &self.node.peer_tls else {
             return Vec::new();
         };
-        let finding = |(address, error)| {
-            let (kind, what) = match encryption.is_required() {
-                true => (
+        let finding = |(address, failure): (String, FailedHandshake)| {
+            let (kind, what) = match failure.fell_back {
+                false => (
                     FindingKind::PeerTlsFailed,
                     format!("this node cannot establish a TLS connection to {address}"),
                 ),
-                false => (
+                true => (
                     FindingKind::PeerWithoutTls,
                     format!("this node connects to {address} without TLS"),
                 ),
@@ -118,9 +119,9 @@ impl Administration {
             Finding::new(
                 kind,
                 what,
-                format!("The TLS handshake failed: {error}."),
-                "Start the other node with --cluster-tls-directory. The certificates of \
-                 both nodes must be issued by the same CA.",
+                format!("The TLS handshake failed: {}.", failure.reason),
+                "Start both nodes with the same --cluster-secret-file, or with certificates from \
+                 the same CA in --cluster-tls-directory.",
             )
         };
         let failed = encryption.failed_handshakes().into_iter();
@@ -136,11 +137,12 @@ impl Administration {
 
     /// Returns the parts of the cluster that authentication and policies do not protect.
     pub(crate) fn security_gaps(&self) -> SecurityGaps {
+        let allows_secret = self.gateway.groups.meta.has_feature(Feature::ClusterSecret);
         let peer_port = match &self.node.peer_tls {
             _ if !self.node.has_peer_port => PeerPort::Protected,
             Some(tls) if tls.is_required() => PeerPort::Protected,
-            Some(_) => PeerPort::TlsPending,
-            None => PeerPort::Plaintext,
+            Some(tls) if tls.identity().is_derived() && !allows_secret => PeerPort::AwaitsUpgrade,
+            _ => PeerPort::TlsPending,
         };
         SecurityGaps {
             peer_port,

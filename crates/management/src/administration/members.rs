@@ -24,6 +24,13 @@ pub enum AdministrationError {
          seeds of this cluster"
     )]
     NoneWaiting,
+    #[error(
+        "access keys would cross the peer port unprotected, because these members have no cluster \
+         secret or certificate: {}. Create a secret once with `squorum cluster-secret FILE`, copy it \
+         to every node, and restart the nodes one at a time with --cluster-secret-file",
+        join(.0)
+    )]
+    OpenPeerPort(Vec<NodeId>),
     #[error("node {0} is not waiting to join")]
     NotWaiting(NodeId),
     #[error("several nodes are waiting to join; specify one of these IDs: {}", join(.0))]

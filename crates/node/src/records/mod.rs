@@ -114,6 +114,11 @@ pub fn is_bootstrapped(store: &StateStore) -> Result<bool, StoreError> {
     Ok(read::cluster(store)?.is_some())
 }
 
+/// Returns `true` if the local state store has root keys, even if authentication is only prepared.
+pub fn has_root_keys(store: &StateStore) -> Result<bool, StoreError> {
+    Ok(read::record(store, RecordKey::access().as_bytes())?.is_some())
+}
+
 /// Returns `true` if the local state store records that the cluster requires TLS between nodes.
 pub fn requires_peer_tls(store: &StateStore) -> Result<bool, StoreError> {
     let record = RecordKey::peer_encryption();

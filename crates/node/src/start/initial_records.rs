@@ -1,4 +1,5 @@
-//! Builds the initial records of a new cluster: its root access keys, master key and key rings.
+//! Builds the initial records of a new cluster: its root access keys, master key and key rings, and
+//! the requirement of TLS between nodes.
 //!
 //! These records are included in the bootstrap command. A cluster that is configured for encryption
 //! at rest therefore never stores a message or secret in plaintext, and it is not created until
@@ -19,7 +20,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::options::NodeOptions;
 use crate::records::{encrypt_row, is_secret};
-use crate::workers::service_key;
+use crate::workers::{require_peer_tls, service_key};
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// During bootstrap, a node that has no master keys waits up to this long to find out whether any
@@ -45,12 +46,26 @@ pub(super) struct NotYet;
 impl InitialRecords<'_> {
     pub(super) async fn build(&self) -> Result<Option<ChangeRecords>, NotYet> {
         let root_keys = self.options.bootstrap_keys.as_ref();
-        let root_keys = root_keys.map(|keys| keys.change.clone());
+        let mut root_keys = root_keys.map(|keys| keys.change.clone());
+        // An empty node that has TLS accepts no plaintext, so all the other seeds have TLS too.
+        if self.options.peer_tls.is_some()
+            && !self.options.seeds.is_empty()
+            && Feature::ClusterSecret.is_enabled_at(self.record.feature_level)
+        {
+            let required = require_peer_tls(self.clock.now()).puts.into_iter();
+            let records = root_keys.get_or_insert_default();
+            records
+                .puts
+                .extend(required.map(|(key, value)| (key, value.0)));
+        }
         let built = match &self.options.master_keys {
             Some(ring) => self.build_encrypted(root_keys, ring).await.map(Some),
             None => self.check_others().await.map(|()| root_keys),
         };
         let reason = match built {
+            Ok(Some(records)) if records.puts.len() > RECORDS_PER_CHANGE_MAX => {
+                "--root-credentials-file contains too many accounts; remove one".to_owned()
+            }
             Ok(records) => {
                 self.progress.send_replace(None);
                 return Ok(records);
@@ -123,11 +138,6 @@ impl InitialRecords<'_> {
                 let encrypted = encrypt_row(&keys, keys.newest(), self.entropy, key, value);
                 *value = encrypted.map_err(|error| error.to_string())?;
             }
-        }
-        if records.puts.len() > RECORDS_PER_CHANGE_MAX {
-            return Err(
-                "--root-credentials-file contains too many accounts; remove one".to_owned(),
-            );
         }
         Ok(records)
     }

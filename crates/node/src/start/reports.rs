@@ -172,9 +172,7 @@ impl ReportSource for Reports {
 
     fn uses_peer_tls(&self) -> bool {
         let peer_tls = self.peer_tls.as_ref().zip(self.started.get());
-        peer_tls.is_some_and(|(peer_tls, gateway)| {
-            uses_tls_with_all_members(peer_tls, &gateway.cluster.membership, &gateway.cluster.view)
-        })
+        peer_tls.is_some_and(|(tls, gateway)| uses_tls_with_all_members(tls, &gateway.records))
     }
 }
 

@@ -203,7 +203,9 @@ impl Workers<'_> {
         tasks.spawn(key_rewrapper.run(shutdown.clone()));
         let gateway = self.started.clone();
         tasks.spawn(KmsKeyManager { gateway }.run(shutdown.clone()));
-        if let Some(peer_tls) = &self.options.peer_tls {
+        if let Some(peer_tls) = &self.options.peer_tls
+            && !self.options.seeds.is_empty()
+        {
             let encrypter = TlsEnforcer {
                 encryption: peer_tls.clone(),
                 records: Arc::clone(&self.gateway.records),

@@ -49,6 +49,7 @@ pub(crate) use self::restore_follower::RestoreFollower;
 pub(crate) use self::service_keys::{KmsKeyManager, service_key};
 pub(crate) use self::session_closer::SessionCloser;
 pub(crate) use self::shard_opener::ShardOpener;
+pub use self::tls_enforcer::require_peer_tls;
 pub(crate) use self::tls_enforcer::{TlsEnforcer, uses_tls_with_all_members};
 pub(crate) use self::usage_refresher::UsageRefresher;
 pub(crate) use self::watchdog::{SYNC_SLOW, Watchdog};

@@ -56,7 +56,7 @@ pub use self::peers::{Lane, Peers};
 pub use self::response_body::ResponseBody;
 pub use self::server::{accept, serve};
 pub use self::services::{CONNECTIONS_MAX, Services};
-pub use self::tls::{HANDSHAKES_MAX, PeerTls, accept_tls};
+pub use self::tls::{FailedHandshake, HANDSHAKES_MAX, PeerTls, accept_tls};
 
 /// Maximum size of a message between nodes, in bytes. Clients and servers must pass this value to
 /// `max_decoding_message_size`, because tonic's default limit is lower.

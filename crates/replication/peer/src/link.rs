@@ -101,6 +101,8 @@ struct State {
     phase: Phase,
     backoff: Duration,
     not_before: Option<Instant>,
+    /// The reason that the last connection attempt failed, which is repeated during the backoff.
+    dial_error: Option<ConnectError>,
     /// Whether a call has started since the last check for idleness.
     was_used: bool,
 }
@@ -131,6 +133,7 @@ impl Link {
                 phase: Phase::Idle,
                 backoff: BACKOFF_MIN,
                 not_before: None,
+                dial_error: None,
                 was_used: false,
             }),
             calls: Arc::default(),
@@ -258,7 +261,7 @@ impl Link {
                 Phase::Dialing(dialing, deadline) => (state.generation, dialing.clone(), *deadline),
                 Phase::Ready(_) | Phase::Idle => {
                     if state.not_before.is_some_and(|then| Instant::now() < then) {
-                        return Err(ConnectError::BackingOff);
+                        return Err(state.dial_error.clone().unwrap_or(ConnectError::BackingOff));
                     }
                     state.generation += 1;
                     let dialing = self.start_dial(state.generation, &state.address);
@@ -300,6 +303,7 @@ impl Link {
         if state.generation != generation || !matches!(state.phase, Phase::Dialing(..)) {
             return;
         }
+        state.dial_error = result.as_ref().err().cloned();
         match result {
             Ok(sender) => state.phase = Phase::Ready(sender.clone()),
             Err(error) => {

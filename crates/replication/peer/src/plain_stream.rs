@@ -22,7 +22,10 @@ impl PlainStream {
 
     fn allowed(&mut self) -> io::Result<Pin<&mut TcpStream>> {
         match self.tls.is_required() {
-            true => Err(io::Error::other("the cluster requires TLS between nodes")),
+            true => Err(io::Error::new(
+                io::ErrorKind::PermissionDenied,
+                "the cluster requires TLS between nodes",
+            )),
             false => Ok(Pin::new(&mut self.stream)),
         }
     }

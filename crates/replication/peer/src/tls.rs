@@ -1,12 +1,12 @@
 //! TLS for connections between nodes, with a plaintext fallback while TLS is being rolled out.
 //!
-//! A node with a certificate tries TLS first and falls back to plaintext, so certificates can be
-//! installed one node at a time. Once the cluster has recorded that all members reach each other
-//! over TLS, nodes no longer open or accept plaintext connections.
+//! A node with a secret or a certificate tries TLS first and falls back to plaintext, so both can be
+//! installed one node at a time. While TLS is required, a node neither opens nor accepts plaintext
+//! connections.
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::io;
+use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -20,8 +20,8 @@ use squorum_tls::NodeIdentity;
 use squorum_types::accept::is_connection_error;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
-use tokio::time::timeout;
-use tokio_rustls::rustls::pki_types::ServerName;
+use tokio::time::{Instant, timeout};
+use tokio_rustls::rustls::{self, pki_types::ServerName};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use crate::dialer::{BoxedIo, Dialer};
@@ -31,6 +31,8 @@ use crate::plain_stream::PlainStream;
 /// The first byte of a TLS handshake. An HTTP/2 connection never starts with this byte.
 const TLS_HANDSHAKE_BYTE: u8 = 22;
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(2);
+/// Minimum time between two warnings about rejected connections, which anyone can provoke.
+const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 /// Default maximum number of concurrent TLS handshakes on incoming connections.
 pub const HANDSHAKES_MAX: usize = 256;
 /// Placeholder server name. Peers are verified by the node identity in their certificate, not by
@@ -44,10 +46,18 @@ pub struct PeerTls(Arc<Shared>);
 struct Shared {
     identity: NodeIdentity,
     is_required: AtomicBool,
-    /// The result of the last TLS handshake with each address: `None` on success, or the error
-    /// message.
+    /// The result of the last TLS handshake with each address, which is `None` on success.
     // This lock is held only for a single lookup or insertion.
-    handshake_results: Mutex<BTreeMap<String, Option<String>>>,
+    handshake_results: Mutex<BTreeMap<String, Option<FailedHandshake>>>,
+    warned_at: Mutex<Option<Instant>>,
+}
+
+/// A TLS handshake with a peer that did not succeed.
+#[derive(Clone, Debug)]
+pub struct FailedHandshake {
+    pub reason: String,
+    /// Whether this node connected without TLS instead.
+    pub fell_back: bool,
 }
 
 impl PeerTls {
@@ -56,6 +66,7 @@ impl PeerTls {
             identity,
             is_required: AtomicBool::new(false),
             handshake_results: Mutex::default(),
+            warned_at: Mutex::default(),
         }))
     }
 
@@ -67,10 +78,13 @@ impl PeerTls {
     /// opened nor accepted.
     pub fn require(&self) {
         self.0.is_required.store(true, Ordering::Relaxed);
-        self.0
-            .handshake_results
-            .lock()
-            .retain(|_, reason| reason.is_none());
+        let mut handshake_results = self.0.handshake_results.lock();
+        handshake_results.retain(|_, failure| failure.as_ref().is_none_or(|it| !it.fell_back));
+    }
+
+    /// Allows plaintext again, for a node that has found that its cluster does not require TLS.
+    pub fn allow_plaintext(&self) {
+        self.0.is_required.store(false, Ordering::Relaxed);
     }
 
     pub fn is_required(&self) -> bool {
@@ -86,8 +100,8 @@ impl PeerTls {
             .is_some_and(Option::is_none)
     }
 
-    /// Returns each address whose last TLS handshake failed, together with the error message.
-    pub fn failed_handshakes(&self) -> Vec<(String, String)> {
+    /// Returns each address whose last TLS handshake failed.
+    pub fn failed_handshakes(&self) -> Vec<(String, FailedHandshake)> {
         let handshake_results = self.0.handshake_results.lock();
         let all = handshake_results.iter();
         all.filter_map(|(address, reason)| Some((address.clone(), reason.clone()?)))
@@ -107,32 +121,64 @@ impl PeerTls {
                 self.0.handshake_results.lock().remove(address);
                 Err(error)
             }
-            Err(Failure::Handshake(error)) if self.is_required() => {
-                // Only report TLS protocol errors. Any other error just means that the peer has
-                // stopped.
-                if error.kind() == io::ErrorKind::InvalidData
-                    && self.record_failure(address, &error)
-                {
-                    tracing::warn!(address, %error, "could not establish a TLS connection to a peer");
-                }
-                Err(error)
-            }
-            Err(Failure::Handshake(error)) => {
-                let stream = PlainStream::new(dial(address).await?, self.clone())?;
-                if self.record_failure(address, &error) {
-                    tracing::info!(address, %error, "connected to a peer without TLS");
-                }
-                Ok(Box::new(stream))
-            }
+            Err(Failure::Handshake(error)) => self.fall_back(address, error).await,
         }
     }
 
-    /// Records a failed handshake with `address`. Returns `true` if this is a new failure, or
-    /// `false` if the previous handshake also failed.
-    fn record_failure(&self, address: &str, error: &io::Error) -> bool {
+    /// Connects without TLS after a failed handshake, if that is allowed.
+    async fn fall_back(&self, address: &str, error: io::Error) -> io::Result<BoxedIo> {
+        let cause = tls_error(&error);
+        let is_untrusted = matches!(cause, Some(rustls::Error::InvalidCertificate(_)));
+        // Plaintext would hide a wrong secret, and the peer port would then never close.
+        let has_other_secret = is_untrusted && self.0.identity.is_derived();
+        if !self.is_required() && !has_other_secret {
+            let stream = PlainStream::new(dial(address).await?, self.clone())?;
+            if self.record_failure(address, error.to_string(), true) {
+                tracing::info!(address, %error, "connected to a peer without TLS");
+            }
+            return Ok(Box::new(stream));
+        }
+        let problem = match cause {
+            Some(_) if is_untrusted => "has a different cluster secret or an untrusted certificate",
+            Some(rustls::Error::InvalidMessage(_)) => "has no cluster secret or certificate",
+            Some(_) => "rejected the TLS handshake",
+            // Any other error just means that the peer has stopped.
+            None => return Err(error),
+        };
+        let reason = format!(
+            "the peer {problem} ({error}); every node needs the same --cluster-secret-file, or a \
+             certificate from the same CA"
+        );
+        if self.record_failure(address, reason.clone(), false) {
+            tracing::warn!(
+                address,
+                reason,
+                "could not establish a TLS connection to a peer"
+            );
+        }
+        Err(io::Error::other(reason))
+    }
+
+    /// Records a failed handshake with `address`. Returns `true` unless the previous handshake
+    /// failed with the same consequence.
+    fn record_failure(&self, address: &str, reason: String, fell_back: bool) -> bool {
         let mut handshake_results = self.0.handshake_results.lock();
-        let last = handshake_results.insert(address.to_owned(), Some(error.to_string()));
-        last.flatten().is_none()
+        let failure = FailedHandshake { reason, fell_back };
+        let last = handshake_results.insert(address.to_owned(), Some(failure));
+        last.flatten().is_none_or(|it| it.fell_back != fell_back)
+    }
+
+    /// Logs a rejected connection, as a warning if a misconfigured node may have opened it.
+    fn log_rejection(&self, address: SocketAddr, error: &io::Error) {
+        let is_refusal = tls_error(error).is_some() || error.kind() == ErrorKind::PermissionDenied;
+        let mut warned_at = self.0.warned_at.lock();
+        if is_refusal && warned_at.is_none_or(|then| then.elapsed() >= WARNING_INTERVAL) {
+            *warned_at = Some(Instant::now());
+            tracing::warn!(%address, %error, "rejected a connection to the peer port; if it came \
+                from a node, that node lacks this cluster's secret or a certificate from its CA");
+        } else {
+            tracing::debug!(%address, %error, "rejected a connection to the peer port");
+        }
     }
 
     async fn connect_tls(&self, address: &str) -> Result<BoxedIo, Failure> {
@@ -149,7 +195,9 @@ impl PeerTls {
         let handshake = async {
             stream.set_nodelay(true)?;
             let mut first = [0];
-            stream.peek(&mut first).await?;
+            if stream.peek(&mut first).await? == 0 {
+                return Err(ErrorKind::UnexpectedEof.into());
+            }
             if first != [TLS_HANDSHAKE_BYTE] {
                 return Ok(Box::new(PlainStream::new(stream, self.clone())?) as BoxedIo);
             }
@@ -165,6 +213,10 @@ enum Failure {
     Connect(io::Error),
     /// The TCP connection was established, but the TLS handshake failed.
     Handshake(io::Error),
+}
+
+fn tls_error(error: &io::Error) -> Option<&rustls::Error> {
+    error.get_ref()?.downcast_ref()
 }
 
 async fn dial(address: &str) -> io::Result<TcpStream> {
@@ -232,11 +284,10 @@ impl Acceptor {
     }
 
     fn start_handshake(&mut self, stream: TcpStream, address: SocketAddr) {
+        let tls = self.tls.clone();
         let handshake = self.tls.clone().accept(stream).map(move |opened| {
-            let log = |error: &io::Error| {
-                tracing::debug!(%address, %error, "rejected a connection to the peer port");
-            };
-            opened.inspect_err(log).ok()
+            let logged = opened.inspect_err(|error| tls.log_rejection(address, error));
+            logged.ok()
         });
         let task = self.handshakes.spawn(handshake);
         self.eviction.push(task, Arc::default());

@@ -144,7 +144,14 @@ impl Bootstrap {
 
     async fn poll_seed(&self, address: String) -> SeedReply {
         let introduction = request_introduction(&self.peers, &address).await;
-        let introduction = introduction.map_err(|error| error.to_string());
+        let introduction = introduction.map_err(|error| match error {
+            // A node that requires TLS closes a plaintext connection without a response.
+            IntroductionError::Call(error) if error.is_connection_failure() => format!(
+                "{error}; if the seed has a cluster secret, this node needs the same \
+                 --cluster-secret-file"
+            ),
+            other => other.to_string(),
+        });
         SeedReply {
             address,
             introduction,
