@@ -47,14 +47,12 @@ def test_a_user_with_few_permissions(scene, open_console):
 
 
 @pytest.mark.long("needs a browser for a rare case")
-def test_a_deleted_user_is_signed_out(scene, open_console):
+def test_a_disabled_key_is_signed_out(scene, open_console):
     iam = client.of_service("iam", scene.node.endpoint, ROOT)
     key = new_user(iam, "leaver", allow("squorum:GetStatus"))
     console = open_console(scene.node)
     console.open()
     console.sign_in(key)
     expect(console.region("Health")).to_contain_text("The only node is up")
-    iam.delete_access_key(UserName="leaver", AccessKeyId=key.id)
-    iam.delete_user_policy(UserName="leaver", PolicyName="own")
-    iam.delete_user(UserName="leaver")
+    iam.update_access_key(UserName="leaver", AccessKeyId=key.id, Status="Inactive")
     expect(console.heading("Sign in to Squorum")).to_be_visible()

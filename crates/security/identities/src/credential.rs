@@ -73,6 +73,14 @@ impl Credential {
         Credential::new(String::new(), String::new(), account, principal, None)
     }
 
+    /// Returns the ID of the long-term access key behind this credential, or "" if there is none.
+    pub fn source_access_key_id(&self) -> &str {
+        match &self.session {
+            Some(session) => &session.source_access_key_id,
+            None => &self.access_key_id,
+        }
+    }
+
     /// Returns the signing key for a credential scope. The key is derived on first use and then
     /// cached.
     pub fn signing_key(&self, day: &str, region: &str, service: &str) -> Arc<ScopedKey> {

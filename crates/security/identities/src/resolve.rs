@@ -18,8 +18,8 @@ use squorum_records::{RecordError, RecordKey, Records};
 /// An error from resolving an access key.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum CredentialError {
-    /// The access key does not exist or is inactive, or the session token was not issued by this
-    /// cluster.
+    /// The access key, or the key from which a session derives, does not exist or is inactive, or the
+    /// session token was not issued by this cluster.
     #[error("The security token included in the request is invalid.")]
     Unknown,
     #[error(transparent)]
@@ -44,25 +44,36 @@ fn resolve_long_term_key(
     identities: &dyn Records,
     access_key_id: &str,
 ) -> Result<Credential, CredentialError> {
-    let owner = identities.get::<AccessKeyOwner>(&RecordKey::access_key_owner(access_key_id))?;
-    let owner = owner.ok_or(CredentialError::Unknown)?.value;
-    let account = account(&owner.account)?;
-    let (keys, principal) = if owner.user.is_empty() {
-        let root = identities.get::<Root>(&RecordKey::root(&account))?;
-        let root = root.ok_or(CredentialError::Unknown)?.value;
-        (root.access_keys, Principal::root(account.as_str()))
-    } else {
-        let user = identities.get::<User>(&RecordKey::user(&account, &owner.user))?;
-        let user = user.ok_or(CredentialError::Unknown)?.value;
-        let principal = user_principal(identities, &user.entity.unwrap_or_default())?;
-        (user.access_keys, principal)
+    let (key, account, user) = active_key(identities, access_key_id)?;
+    let principal = match user {
+        Some(user) => user_principal(identities, &user)?,
+        None => Principal::root(account.as_str()),
     };
-    let is_match = |key: &AccessKey| key.is_active && key.id == access_key_id;
-    let key = keys.into_iter().find(is_match);
-    let key = key.ok_or(CredentialError::Unknown)?;
     Ok(Credential::new(
         key.id, key.secret, account, principal, None,
     ))
+}
+
+/// Returns an active long-term access key, its account, and its user unless that is the root user.
+fn active_key(
+    identities: &dyn Records,
+    access_key_id: &str,
+) -> Result<(AccessKey, AccountId, Option<Entity>), CredentialError> {
+    let owner = identities.get::<AccessKeyOwner>(&RecordKey::access_key_owner(access_key_id))?;
+    let owner = owner.ok_or(CredentialError::Unknown)?.value;
+    let account = account(&owner.account)?;
+    let (keys, user) = if owner.user.is_empty() {
+        let root = identities.get::<Root>(&RecordKey::root(&account))?;
+        let root = root.ok_or(CredentialError::Unknown)?.value;
+        (root.access_keys, None)
+    } else {
+        let user = identities.get::<User>(&RecordKey::user(&account, &owner.user))?;
+        let user = user.ok_or(CredentialError::Unknown)?.value;
+        (user.access_keys, Some(user.entity.unwrap_or_default()))
+    };
+    let is_match = |key: &AccessKey| key.is_active && key.id == access_key_id;
+    let key = keys.into_iter().find(is_match);
+    Ok((key.ok_or(CredentialError::Unknown)?, account, user))
 }
 
 fn resolve_session(
@@ -76,6 +87,9 @@ fn resolve_session(
     let (key, (token, secret)) = verified.ok_or(CredentialError::Unknown)?;
     if token.access_key_id != access_key_id {
         return Err(CredentialError::Unknown);
+    }
+    if !token.source_access_key_id.is_empty() {
+        active_key(identities, &token.source_access_key_id)?;
     }
     let account = account(&token.account)?;
     let mut principal = session_principal(identities, &account, &token)?;

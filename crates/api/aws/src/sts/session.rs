@@ -26,6 +26,7 @@ pub(super) fn start(
     let entropy = context.identities.entropy();
     let token = SessionToken {
         access_key_id: new_access_key_id(AccessKeyKind::Session, account, entropy),
+        source_access_key_id: context.credential.source_access_key_id().to_owned(),
         account: account.to_string(),
         issued_at_ms: now_ms,
         expires_at_ms: now_ms + 1000 * u64::from(seconds),
