@@ -6,8 +6,11 @@ import pytest
 from playwright.sync_api import expect
 
 from squorum_tests.browser.console import function_route, queue_route
+from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
+from squorum_tests.sqs.identities import delete_user, new_user
 from squorum_tests.sqs.mapping import Mapping, lambda_at
+from squorum_tests.sqs.policies import allow
 
 # This configuration has the most parts: signatures, a host name and a prefix.
 pytestmark = [
@@ -38,6 +41,19 @@ def test_pause_and_resume_a_queue_and_a_mapping(console, scene):
         console.save(f"{verb} mapping")
         expect(console.rows("Triggers")).to_contain_text(shown)
         assert mapping.get()["State"] == state
+
+
+@pytest.mark.long("needs a browser for a rare case")
+def test_take_over_a_mapping(console, scene):
+    iam = client.of_service("iam", scene.node.endpoint, ROOT)
+    api = lambda_at(scene.node.endpoint, new_user(iam, "leaver", allow("*")))
+    Mapping(api, scene.queue("images").arn, "resize")
+    delete_user(iam, "leaver")
+    console.open(function_route("resize"))
+    expect(console.rows("Triggers")).to_contain_text("idle")
+    console.button("Resume the mapping of images").click()
+    console.save("Resume mapping")
+    expect(console.rows("Triggers")).to_contain_text("running")
 
 
 @pytest.mark.long("starts a node and a browser for one more form")

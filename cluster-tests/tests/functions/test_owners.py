@@ -7,14 +7,22 @@ from datetime import UTC, datetime
 import pytest
 
 from squorum_tests.nodes.cluster import started
+from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.nodes.node import Node
 from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.function import Function, write_configuration
+from squorum_tests.programs.resources import User
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.identities import delete_user, new_user, session_of, set_policy
-from squorum_tests.sqs.mapping import Mapping, assert_delivers, assert_stopped, lambda_at
+from squorum_tests.sqs.mapping import (
+    PARTIAL_RESPONSES,
+    Mapping,
+    assert_delivers,
+    assert_stopped,
+    lambda_at,
+)
 from squorum_tests.sqs.policies import allow, deny, document, trust
 from squorum_tests.sqs.queue import Queue
 
@@ -83,17 +91,67 @@ def test_a_new_queue_is_read_only_while_the_owner_is_allowed(node, iam, jobs, ow
     set_policy(iam, owner, allow("sqs:*", Condition=OF_TEAM))
     replace(jobs, team="b")
     assert_stopped(node, jobs, "no identity-based policy allows")
-    jobs.sqs.tag_queue(QueueUrl=jobs.url, Tags={"team": "a"})
+    replace(jobs, team="a")
+    assert_delivers(jobs)
+    jobs.sqs.tag_queue(QueueUrl=jobs.url, Tags={"team": "b"})
+    assert_stopped(node, jobs, "no identity-based policy allows")
+
+
+@pytest.mark.usefixtures("mapping")
+def test_the_owner_can_rotate_its_keys(iam, jobs, owner):
+    (key,) = iam.list_access_keys(UserName=owner)["AccessKeyMetadata"]
+    iam.delete_access_key(UserName=owner, AccessKeyId=key["AccessKeyId"])
     assert_delivers(jobs)
 
 
-def test_a_deleted_owner_keeps_its_queue_but_gets_no_other(node, iam, mapping, jobs, owner):
-    delete_user(iam, owner)
-    assert_delivers(jobs)
+def owner_findings(node) -> str:
+    findings = node.status()["findings"]
+    return json.dumps([it for it in findings if it["code"] == "mapping-owner-removed"])
+
+
+def test_a_locked_out_owner_reads_nothing_during_or_after_its_removal(
+    node, iam, mapping, jobs, owner, tmp_path
+):
+    # The command deletes this policy before the one that allows everything.
+    iam.put_user_policy(UserName=owner, PolicyName="lock", PolicyDocument=document(deny("*")))
+    assert_stopped(node, jobs, "explicit deny")
+    admin = {**ROOT.environment, "SQUORUM_ADMIN": f"http://127.0.0.1:{node.admin_port}"}
+    assert run_as_user(tmp_path, "user", "remove", owner, "--yes", **admin).returncode == 0
     new_user(iam, owner, EVERYTHING)
-    replace(jobs)
-    assert_stopped(node, jobs, "no longer exists")
-    mapping.update(Enabled=True)
+    assert_stopped(node, jobs, f"user/{owner} no longer exists")
+    state = mapping.get()
+    assert (state["State"], state["StateTransitionReason"]) == ("Disabled", "OWNER_REMOVED")
+    wait_for(lambda: jobs.arn in owner_findings(node))
+    wait_for(lambda: "no longer" in node.admin_get(f"/queues/{ACCOUNT}/{jobs.name}", 30)[1])
+    waiting = jobs.receive(wait=20, VisibilityTimeout=0)
+    assert {it["Attributes"]["ApproximateReceiveCount"] for it in waiting} == {"1"}
+    assert jobs.counters() == (2, 0, 0)
+
+    done = run_as_user(tmp_path, "function", "resume", "work", "--queue", jobs.name, **admin)
+    assert "Resumed" in done.stdout, done.stderr
+    assert_delivers(jobs)
+    assert mapping.get()["State"] == "Enabled"
+    wait_for(lambda: jobs.arn not in owner_findings(node))
+
+
+@pytest.mark.parametrize("is_deleted", [False, True], ids=["without policies", "deleted"])
+def test_apply_takes_over_the_mapping_of_a_role(node, iam, jobs, unique, tmp_path, is_deleted):
+    role = iam.create_role(RoleName=(name := unique()), AssumeRolePolicyDocument=trust(ACCOUNT))
+    iam.put_role_policy(RoleName=name, PolicyName="p", PolicyDocument=document(EVERYTHING))
+    sts = client.of_service("sts", node.endpoint, new_user(iam, name, allow("sts:*")))
+    session = session_of(sts.assume_role(RoleArn=role["Role"]["Arn"], RoleSessionName="deploy"))
+    Mapping(lambda_at(node.endpoint, session), jobs.arn, "work", **PARTIAL_RESPONSES)
+    # The session ends with the key of this user, but the mapping belongs to the role.
+    delete_user(iam, name)
+    assert_delivers(jobs)
+    iam.delete_role_policy(RoleName=name, PolicyName="p")
+    if is_deleted:
+        iam.delete_role(RoleName=name)
+    assert_stopped(node, jobs, "no longer exists" if is_deleted else "has no policies")
+    declared = f"queue = '{jobs.name}'\nfunction = 'work'\nenabled = true"
+    file = f"[queues.{jobs.name}]\n[[mappings]]\n{declared}"
+    ((_, _, changed),) = User(tmp_path, node.endpoint, ROOT).apply(file)
+    assert "enabled" in changed
     assert_delivers(jobs)
 
 
@@ -118,16 +176,18 @@ def test_a_deny_for_everyone_pauses_the_mapping(node, jobs, action):
     assert_delivers(jobs)
 
 
+@pytest.mark.long("waits for the delay before a mapping resumes")
 @pytest.mark.usefixtures("mapping")
-def test_a_deny_follows_the_owner_until_it_is_removed(node, iam, jobs, owner):
+def test_a_deny_follows_a_renamed_owner(node, iam, jobs, owner):
     iam.update_user(UserName=owner, NewUserName=(renamed := f"{owner}-2"))
     for action in ("sqs:ReceiveMessage", "lambda:InvokeFunction"):
         set_policy(iam, renamed, deny(action))
         assert_stopped(node, jobs, action.partition(":")[0] + ":")
-        set_policy(iam, renamed, allow("s3:*"))
-        assert_delivers(jobs)
+    lifted_at = time.monotonic()
+    set_policy(iam, renamed, allow("s3:*"))
+    assert_delivers(jobs)
+    assert time.monotonic() - lifted_at >= 5
     jobs.set(Policy=document(denying(renamed)))
-    delete_user(iam, renamed)
     assert_stopped(node, jobs, "resource-based policy")
 
 

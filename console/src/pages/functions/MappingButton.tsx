@@ -6,10 +6,14 @@ import { FormDialog, openDialog } from "../../ui/Dialog";
 import { notify } from "../../ui/Toasts";
 import { Named } from "../queue/destructive";
 
-function MappingDialog({ mapping }: { mapping: TriggerDetails }) {
+interface Props {
+  mapping: TriggerDetails;
+  isPausing: boolean;
+}
+
+function MappingDialog({ mapping, isPausing }: Props) {
   const queue = parseArn(mapping.source);
   const name = functionName(mapping.function);
-  const isPausing = mapping.is_enabled;
   const verb = isPausing ? "Pause" : "Resume";
   const submit = async () => {
     await updateMapping(queue, mapping.id, { Enabled: !isPausing });
@@ -22,25 +26,34 @@ function MappingDialog({ mapping }: { mapping: TriggerDetails }) {
         <Named resource={queue} />.{" "}
         {isPausing
           ? "They wait in the queue until you resume the mapping, unless they expire or another consumer receives them."
-          : "This includes the messages that arrived during the pause."}
+          : "This includes the messages that are waiting. If the mapping's owner may no longer run it, you become its owner."}
       </p>
     </FormDialog>
   );
 }
 
-/**
- * Pauses or resumes a mapping, which needs `lambda:UpdateEventSourceMapping`. A paused mapping is a
- * disabled one, so a tool such as Terraform may enable it again.
- */
-export function MappingButton({ mapping }: { mapping: TriggerDetails }) {
-  const verb = mapping.is_enabled ? "Pause" : "Resume";
+function ChangeButton({ mapping, isPausing }: Props) {
+  const verb = isPausing ? "Pause" : "Resume";
   return (
     <Button
-      icon={mapping.is_enabled ? "pause" : "play"}
+      icon={isPausing ? "pause" : "play"}
       label={`${verb} the mapping of ${parseArn(mapping.source).name}`}
-      onClick={() => openDialog(<MappingDialog mapping={mapping} />)}
+      onClick={() => openDialog(<MappingDialog mapping={mapping} isPausing={isPausing} />)}
     >
       {verb}
     </Button>
+  );
+}
+
+/**
+ * Pauses or resumes a mapping, which needs `lambda:UpdateEventSourceMapping`. A paused mapping is a
+ * disabled one, so a tool such as Terraform may enable it again. Resuming an idle one takes it over.
+ */
+export function MappingButton({ mapping }: { mapping: TriggerDetails }) {
+  return (
+    <>
+      {mapping.delivery.state === "idle" && <ChangeButton mapping={mapping} isPausing={false} />}
+      <ChangeButton mapping={mapping} isPausing={mapping.is_enabled} />
+    </>
   );
 }

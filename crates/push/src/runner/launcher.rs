@@ -57,8 +57,8 @@ pub(super) enum IdleReason {
     #[error("the URL is not allowed; set --push-allow on every node")]
     NotAllowed,
     #[error(
-        "the mapping is not authorized ({0}); change the policy, or update the mapping as a user who \
-         has access"
+        "the mapping is not authorized ({0}); change the policy, or take the mapping over with \
+         `squorum function resume`"
     )]
     Denied(String),
     #[error("the subscription has been deleted")]

@@ -8,6 +8,7 @@
 
 mod jobs;
 mod launcher;
+mod owners;
 mod repair;
 mod saved_state;
 mod source;
@@ -44,6 +45,9 @@ const SCAN_PAUSE_MAX: Duration = Duration::from_secs(1);
 /// Maximum time between two scans while this node has mappings. A policy can test the current time, so
 /// its decision can change although no record does.
 const AUTHORIZATION_INTERVAL: Duration = Duration::from_secs(10);
+/// Time for which a denied mapping must be authorized before it resumes by itself. A tool that removes
+/// a user or role deletes its policies one at a time, and may begin with the `Deny`.
+const RESUME_DELAY: Duration = Duration::from_secs(5);
 
 /// Returns the reason that a mapping must not consume a queue, or `None` if it may. The last argument
 /// is the result of [`is_granted`].
@@ -79,6 +83,18 @@ struct AssignedJob {
     flow: FlowControl,
     /// Dropping this sender stops the job.
     _stop: watch::Sender<bool>,
+    resumes_at: Option<Instant>,
+}
+
+impl AssignedJob {
+    /// Returns `true` while the job must stay idle although `next` is authorized.
+    fn is_held(&mut self, next: &Job) -> bool {
+        let is_lifted = self.job.denial.is_some() && next.denial.is_none();
+        let is_same = self.job.record == next.record && self.job.queue == next.queue;
+        let resumes_at = (self.resumes_at).unwrap_or_else(|| Instant::now() + RESUME_DELAY);
+        self.resumes_at = (is_lifted && is_same).then_some(resumes_at);
+        self.resumes_at.is_some_and(|it| Instant::now() < it)
+    }
 }
 
 impl Runner {
@@ -108,6 +124,7 @@ impl Runner {
             () = shutdown => {}
             () = schedules.watch_clock() => {}
             () = self.follow_assignments() => {}
+            () = owners::run(&*host) => {}
             () = repair::run(&*host) => {}
             () = saved_state::run(&*host) => {}
             () = upgrade::run(&*host, started_at) => {}
@@ -159,7 +176,9 @@ impl Runner {
         self.jobs.retain(|id, _| assigned.contains_key(id));
         let mut is_complete = true;
         for (id, job) in assigned {
-            if self.jobs.get(&id).is_some_and(|old| old.job == job) {
+            let is_held = self.jobs.get_mut(&id).is_some_and(|old| old.is_held(&job));
+            is_complete &= !is_held;
+            if is_held || self.jobs.get(&id).is_some_and(|old| old.job == job) {
                 continue;
             }
             if activity.job(&id).is_none() {
@@ -188,6 +207,7 @@ impl Runner {
                     job,
                     flow,
                     _stop: stop,
+                    resumes_at: None,
                 },
             );
         }

@@ -1,7 +1,10 @@
 //! The principal on whose behalf background work runs, long after the request that started it.
 
+use std::collections::HashMap;
+
 use squorum_policy::{Identity, Principal};
 use squorum_proto::identity::{Entity, Role, SessionToken, User};
+use squorum_proto::push::Mapping;
 use squorum_records::TypedRecords;
 use squorum_records::{RecordError, RecordKey, RecordKind, Records};
 use squorum_types::{AccountId, PolicyPrincipal, Timestamp};
@@ -18,6 +21,9 @@ pub struct Owner {
     /// Whether the user or role has been deleted. The principal then has no policies, but a
     /// resource's policy can still deny it.
     pub is_deleted: bool,
+    /// Whether the user or role has been deleted or has no policies left. IAM deletes the policies
+    /// first, so a `Deny` in them would otherwise be lifted until the deletion is complete.
+    pub is_removed: bool,
     /// Whether the principal has all the tags and the source identity that its requests had.
     pub has_known_tags: bool,
 }
@@ -28,6 +34,7 @@ impl Owner {
         match (&credential.session, &credential.principal.identity) {
             (Some(session), _) => SessionToken {
                 access_key_id: String::new(),
+                source_access_key_id: String::new(),
                 ..SessionToken::clone(session)
             },
             (None, Identity::User { name, id, .. }) => SessionToken {
@@ -55,6 +62,7 @@ impl Owner {
             false => find_entity(records, account, &token, as_of)?,
         };
         let is_deleted = !is_root && entity.is_none();
+        let is_removed = !is_root && !has_policies(entity.as_ref());
         let mut principal = match entity {
             Some(user) if token.role.is_empty() => user_principal(records, &user)?,
             Some(role) => role_principal(records, &role, &token.session_name)?,
@@ -65,6 +73,7 @@ impl Owner {
         Ok(Owner {
             principal,
             is_deleted,
+            is_removed,
             has_known_tags: !is_deleted && (stored.is_some() || token.role.is_empty()),
         })
     }
@@ -92,6 +101,41 @@ impl Owner {
         }
         principal
     }
+}
+
+/// Determines [`Owner::is_removed`] for many mappings, and looks up each stored owner only once.
+#[derive(Debug, Default)]
+pub struct OwnerRemovals {
+    by_entity_id: HashMap<String, bool>,
+}
+
+impl OwnerRemovals {
+    /// Returns whether the owner has been removed, or `None` for the root user, which cannot be.
+    pub fn is_removed(
+        &mut self,
+        records: &dyn Records,
+        mapping: &Mapping,
+    ) -> Result<Option<bool>, RecordError> {
+        let parsed = parse_arn(&mapping.principal);
+        let token = mapping.owner.as_ref().unwrap_or(&parsed);
+        let is_root = token.user.is_empty() && token.role.is_empty();
+        let Some(account) = AccountId::parse(&mapping.account).filter(|_| !is_root) else {
+            return Ok(None);
+        };
+        if let Some(known) = self.by_entity_id.get(&token.entity_id) {
+            return Ok(Some(*known));
+        }
+        let entity = find_entity(records, &account, token, Timestamp(mapping.modified_at_ms))?;
+        let is_removed = !has_policies(entity.as_ref());
+        if !token.entity_id.is_empty() {
+            (self.by_entity_id).insert(token.entity_id.clone(), is_removed);
+        }
+        Ok(Some(is_removed))
+    }
+}
+
+fn has_policies(entity: Option<&Entity>) -> bool {
+    entity.is_some_and(|it| !it.inline_policies.is_empty() || !it.attached_policies.is_empty())
 }
 
 /// Splits an ARN into the parts before and after its IAM path.

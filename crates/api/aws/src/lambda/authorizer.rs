@@ -1,8 +1,9 @@
 //! Decides whether a stored mapping may run.
 //!
 //! A mapping runs on behalf of its owner. While it has the queue for which it was authorized, only an
-//! explicit `Deny` stops it, so it outlives the user or the session that created it. For any other
-//! queue of the same name, the owner must be allowed as if it were creating the mapping now.
+//! explicit `Deny` or the removal of the owner stops it, so it outlives the key or the session that
+//! created it. For any other queue of the same name, the owner must be allowed as if it were creating
+//! the mapping now.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -54,8 +55,14 @@ impl MappingAuthorizer {
         is_granted: bool,
     ) -> Result<Option<String>, AccessError> {
         let owner = self.owner(backend, revision, mapping)?;
+        let arn = &mapping.principal;
+        if owner.is_removed && mapping.stops_with_owner {
+            return Ok(Some(match owner.is_deleted {
+                true => format!("its owner {arn} no longer exists"),
+                false => format!("its owner {arn} has no policies"),
+            }));
+        }
         if owner.is_deleted && !is_granted {
-            let arn = &mapping.principal;
             return Ok(Some(format!(
                 "the queue or its policy was replaced, and the owner {arn} no longer exists"
             )));

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 use squorum_functions::{FunctionArn, FunctionSettings, MappingArn, records};
-use squorum_identities::Owner;
+use squorum_identities::{Owner, OwnerRemovals};
 use squorum_pipeline::{AccessError, Requirement, Resource};
 use squorum_proto::push::Mapping;
 use squorum_records::RecordKey;
@@ -44,6 +44,7 @@ pub(super) async fn create(context: &Context<'_>) -> Result<Value, LambdaError> 
         is_enabled: true,
         batch_size: settings::BATCH_SIZE_DEFAULT,
         modified_at_ms: backend.now().0,
+        stops_with_owner: Feature::OwnerRemoval.is_enabled_at(backend.feature_level()),
         ..Mapping::default()
     };
     settings::apply(&mut mapping, context.body)?;
@@ -99,6 +100,7 @@ pub(super) async fn update(context: &Context<'_>) -> Result<Value, LambdaError> 
             let function = FunctionArn::parse(&new.function_arn).ok_or(AccessError::Internal)?;
             context.check_canonical_function(&new)?;
             settings::check(&new, queue, authorized_function(context, &function)?)?;
+            new.stops_with_owner = Feature::OwnerRemoval.is_enabled_at(backend.feature_level());
             // An administrator who tunes or resumes a mapping must not lend it their own permissions
             // unless it needs them.
             let (call, authorizer) = (context.call, MappingAuthorizer::default());
@@ -132,6 +134,30 @@ pub(super) async fn delete(context: &Context<'_>) -> Result<Value, LambdaError> 
         ))
     };
     context.call.backend.update(plan).await
+}
+
+pub(super) fn get(context: &Context<'_>) -> Result<Value, LambdaError> {
+    let mapping = context.mapping()?.1.value;
+    settled(context, &mapping, &mut OwnerRemovals::default())
+}
+
+/// Formats a mapping that is not being changed. One that has lost its owner appears as disabled, so
+/// that a tool whose definition enables it sends the update that takes it over.
+fn settled(
+    context: &Context<'_>,
+    mapping: &Mapping,
+    removals: &mut OwnerRemovals,
+) -> Result<Value, LambdaError> {
+    if !mapping.is_enabled {
+        return Ok(render::in_state(mapping, "Disabled"));
+    }
+    let can_stop = mapping.stops_with_owner && context.call.requester().is_enforced();
+    if can_stop && removals.is_removed(context.call.backend, mapping)? == Some(true) {
+        let mut rendered = render::in_state(mapping, "Disabled");
+        rendered["StateTransitionReason"] = "OWNER_REMOVED".into();
+        return Ok(rendered);
+    }
+    Ok(render::in_state(mapping, "Enabled"))
 }
 
 pub(super) fn list(context: &Context<'_>) -> Result<Value, LambdaError> {
@@ -173,7 +199,10 @@ pub(super) fn list(context: &Context<'_>) -> Result<Value, LambdaError> {
                 .filter(is_listed),
         );
     }
-    let mappings = Value::from_iter(found.iter().take(count).map(render::settled));
+    let mut removals = OwnerRemovals::default();
+    let mappings = found.iter().take(count);
+    let mappings = mappings.map(|it| settled(context, it, &mut removals));
+    let mappings: Vec<_> = mappings.collect::<Result<_, _>>()?;
     let mut response = json!({"EventSourceMappings": mappings});
     if found.len() > count {
         response["NextMarker"] = found[count - 1].uuid.as_str().into();

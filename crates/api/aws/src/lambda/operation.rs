@@ -12,7 +12,7 @@ use squorum_types::service::Authorized;
 
 use super::error::{invalid, violation};
 use super::route::Action;
-use super::{LambdaError, Route, functions, mappings, render, tags};
+use super::{LambdaError, Route, functions, mappings, tags};
 use crate::protocol::{Response, echo, rest, truncate};
 
 const KIND: &str = "AWS::Lambda::EventSourceMapping";
@@ -273,7 +273,7 @@ impl squorum_pipeline::Operation for Operation<'_> {
                 Err(ChangeError::FeatureNotEnabled.into())
             }
             Action::CreateEventSourceMapping => mappings::create(context).await.map(Some),
-            Action::GetEventSourceMapping => Ok(Some(render::settled(&context.mapping()?.1.value))),
+            Action::GetEventSourceMapping => mappings::get(context).map(Some),
             Action::UpdateEventSourceMapping => mappings::update(context).await.map(Some),
             Action::DeleteEventSourceMapping => mappings::delete(context).await.map(Some),
             Action::ListEventSourceMappings => mappings::list(context).map(Some),

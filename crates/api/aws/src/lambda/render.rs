@@ -6,18 +6,6 @@ use squorum_proto::push::Mapping;
 
 use crate::protocol::rest::without_nulls;
 
-/// Formats a mapping that is not being changed.
-pub(super) fn settled(mapping: &Mapping) -> Value {
-    in_state(
-        mapping,
-        if mapping.is_enabled {
-            "Enabled"
-        } else {
-            "Disabled"
-        },
-    )
-}
-
 /// Formats a mapping. Settings that are not set are omitted.
 pub(super) fn in_state(mapping: &Mapping, state: &str) -> Value {
     let filters = mapping

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use clap::Args;
 use hyper::Method;
 use serde_json::json;
-use squorum_admin_api::functions::{FunctionList, Trigger, TriggerKind};
+use squorum_admin_api::functions::{DeliveryState, FunctionList, Trigger, TriggerKind};
 use squorum_client::RequestError;
 use squorum_client::output::{OutputArguments, complain, count, print_result, say};
 use squorum_client::reference::Kind;
@@ -62,7 +62,7 @@ impl FunctionPauseArguments {
         // Names are shortened in the account of the user.
         defaults::account(connection.admin()?)?;
         let all: FunctionList = connection.admin()?.get("/functions", TIMEOUT)?;
-        let (mut mappings, subscriptions) = select(all, name, queue.as_ref())?;
+        let (mut mappings, subscriptions) = select(all, name, queue.as_ref(), is_enabled)?;
         let (mut lines, mut failures) = (Vec::new(), Vec::new());
         for mapping in &mut mappings {
             match update(connection, mapping, is_enabled) {
@@ -97,6 +97,7 @@ fn select(
     all: FunctionList,
     name: &str,
     queue: Option<&Resource>,
+    is_resuming: bool,
 ) -> Result<(Vec<Trigger>, usize), RequestError> {
     let fail = |problem: String| {
         RequestError::Other(format!(
@@ -105,7 +106,11 @@ fn select(
     };
     let function = all.functions.into_iter().find(|it| it.name == name);
     let function = function.ok_or_else(|| fail(format!("there is no function {name:?}")))?;
-    let triggers = function.triggers.into_iter().map(|it| it.trigger);
+    let triggers = function.triggers.into_iter().map(|mut it| {
+        // An idle mapping resumes too, because the update takes it over if its owner may not run it.
+        it.trigger.is_enabled &= !(is_resuming && it.delivery.state == DeliveryState::Idle);
+        it.trigger
+    });
     let (mut mappings, subscriptions): (Vec<_>, Vec<_>) =
         triggers.partition(|it| it.kind == TriggerKind::Mapping);
     mappings.retain(|it| queue.is_none_or(|queue| it.source == queue.arn()));
