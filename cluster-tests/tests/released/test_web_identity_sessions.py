@@ -23,7 +23,7 @@ def test_a_role_and_its_session_survive_a_rollback(make_node, tmp_path):
         node.program, node.arguments = None, ("--oidc-issuers", issuer.url)
         node.start()
         statement = {**trusting(issuer.name), "Action": "sts:*"}
-        del statement["Condition"]
+        statement["Condition"]["StringEquals"].pop(f"{issuer.name}:aud")
         role, token = WebRole(node.endpoint, statement), issuer.token()
         session = session_of(role.assume(token))
     assert node.stop() == 0

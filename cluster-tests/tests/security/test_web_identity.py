@@ -7,6 +7,7 @@ import sys
 import time
 
 import pytest
+from botocore.exceptions import ClientError
 
 from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.commands import environment_of_user, run_as_user
@@ -20,7 +21,9 @@ from squorum_tests.programs.oidc_issuer import (
     SigningKey,
     encode,
 )
+from squorum_tests.programs.resources import User
 from squorum_tests.sqs import client
+from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.identities import session_of
 from squorum_tests.sqs.policies import allow, document
@@ -112,6 +115,12 @@ def condition_on(issuer, operator: str, claim: str, value: str) -> dict:
     return {operator: {f"{issuer.name}:{claim}": value}}
 
 
+def trusting_if(issuer, condition: dict) -> dict:
+    """Returns a statement that restricts the subject too little to decide any of these tests."""
+    subjects = {"StringLike": {f"{issuer.name}:sub": [SUBJECT, "ana"]}}
+    return trusting(issuer.name) | {"Condition": subjects | condition}
+
+
 @pytest.mark.parametrize(
     ("condition", "denied", "allowed"),
     [
@@ -153,17 +162,44 @@ def test_a_deny_on_a_claim_applies(node, issuer, condition, denied, allowed):
     ],
 )
 def test_an_allow_on_a_claim_needs_an_unambiguous_match(node, issuer, condition, allowed, denied):
-    statement = trusting(issuer.name) | {"Condition": condition_on(issuer, *condition)}
-    role = WebRole(node.endpoint, statement)
+    role = WebRole(node.endpoint, trusting_if(issuer, condition_on(issuer, *condition)))
     assert role.error(issuer.token(**allowed)) is None
     assert role.error(issuer.token(**denied)) == "AccessDenied"
 
 
 def test_a_claim_cannot_set_another_key(node, issuer):
     for key in ("aws:SourceVpce", "sts:ExternalId", "other.example:actor"):
-        statement = trusting(issuer.name) | {"Condition": {"StringEquals": {key: "x"}}}
+        statement = trusting_if(issuer, {"StringEquals": {key: "x"}})
         claims = {key: "x", key.partition(":")[2]: "x"}
         assert WebRole(node.endpoint, statement).error(issuer.token(**claims)) == "AccessDenied"
+
+
+def test_a_trust_policy_needs_a_condition_on_the_subject(node, issuer, role, tmp_path):
+    for condition in (
+        ("StringEquals", "aud", AUDIENCE),
+        ("StringLike", "sub", "*"),
+        ("StringNotEquals", "sub", "eve"),
+    ):
+        statement = trusting(issuer.name) | {"Condition": condition_on(issuer, *condition)}
+        text = document(trusting(issuer.name), statement)
+        with pytest.raises(ClientError, match=f"MalformedPolicyDocument.*{issuer.name}:sub"):
+            role.iam.create_role(RoleName="open", AssumeRolePolicyDocument=text)
+        with pytest.raises(ClientError, match="MalformedPolicyDocument"):
+            role.iam.update_assume_role_policy(RoleName=role.name, PolicyDocument=text)
+    done = User(tmp_path, node.endpoint, ROOT).try_apply(
+        f"roles.open.assume-role-policy = '{text}'"
+    )
+    assert done.returncode != 0
+    assert f"{issuer.name}:sub" in done.stderr
+    assert role.error(issuer.token(sub="stranger")) == "AccessDenied"
+
+
+def test_a_claim_names_the_session(issuer, role):
+    token = issuer.token(**{"https://aws.amazon.com/role_session_name": "ana"})
+    assert role.assume(token, RoleSessionName="ana")["AssumedRoleUser"]["Arn"].endswith("/ana")
+    for name in ("eve", "Ana"):
+        with pytest.raises(ClientError, match=r'ValidationError.*must be "ana"'):
+            role.assume(token, RoleSessionName=name)
 
 
 def test_a_token_needs_a_signature_by_a_published_public_key(node, issuer, role):

@@ -32,6 +32,13 @@ impl FromIterator<(String, Vec<String>)> for Claims {
     }
 }
 
+impl Claims {
+    /// Returns all values of the claims with a lowercase name.
+    pub fn values(&self, name: &str) -> impl Iterator<Item = &String> {
+        self.0.get(name).into_iter().flatten().flatten()
+    }
+}
+
 impl WebUser {
     pub fn provider_arn(&self, account: &str) -> String {
         format!("arn:aws:iam::{account}:oidc-provider/{}", self.provider)

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use squorum_identities::{named_principals, role_arn};
-use squorum_policy::{Policy, PolicyKind};
+use squorum_policy::{Policy, PolicyError, PolicyKind};
 use squorum_proto::identity::Role;
 use squorum_records::{RecordError, RecordKey, Records, TypedRecords};
 use squorum_types::AccountId;
@@ -22,9 +22,21 @@ pub(super) fn set(
 ) -> Result<(), IamError> {
     let kind = PolicyKind::Trust;
     let document = documents::validate_with_limit(document, kind, SIZE_QUOTA, SIZE_MAX)?;
+    if let Some(provider) = Policy::parse(&document, kind)?.unrestricted_provider() {
+        return Err(PolicyError(unrestricted(provider)).into());
+    }
     role.principals = named_principals::bind(identities, &document)?;
     role.trust_policy = document;
     Ok(())
+}
+
+/// Returns the message for a policy that trusts every user of an OIDC provider.
+pub(crate) fn unrestricted(provider: &str) -> String {
+    format!(
+        "The trust policy would let any user of {provider} assume the role. Each statement that \
+         trusts this provider needs a StringEquals or StringLike condition on {provider}:sub that \
+         names the subjects or their organization."
+    )
 }
 
 /// Returns the role's effective trust policy. If the policy refers to a user or role that has since

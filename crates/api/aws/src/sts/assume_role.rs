@@ -8,8 +8,8 @@ use squorum_proto::identity::{Role, SessionToken};
 use squorum_records::ChangeError;
 use squorum_types::{AccountId, Caller, Feature};
 
-use super::session;
 use super::session_tags::{self, SessionTags};
+use super::{session, web_identity};
 use crate::iam::{Context, IamError, Subject, documents, trust};
 
 const SECONDS_DEFAULT: u32 = 3_600;
@@ -60,6 +60,10 @@ impl AssumedRole {
     ) -> Result<AssumedRole, IamError> {
         // AWS validates the parameters before it authorizes the caller.
         let account = request.role_account()?.to_owned();
+        web_identity::check_session_name(
+            &context.credential.principal,
+            &request.role_session_name,
+        )?;
         let tags = request.tags.resolve(&context.credential.principal)?;
         if context.credential.principal.identity == Identity::Root {
             let text = "Roles may not be assumed by root accounts.";
@@ -97,7 +101,13 @@ impl AssumedRole {
     pub(super) fn assume(&self, context: &Context<'_>) -> Result<Value, IamError> {
         // The role must exist at this point. Otherwise, there would have been no trust policy to
         // allow the request, and authorization would have failed.
-        let (account, role, _) = self.role.as_ref().ok_or(IamError::Internal)?;
+        let (account, role, trust_policy) = self.role.as_ref().ok_or(IamError::Internal)?;
+        // Such a policy cannot be stored any more, but it can come from an older version.
+        if let Identity::WebUser(user) = &context.credential.principal.identity
+            && trust_policy.admits_strangers(&user.provider)
+        {
+            return Err(IamError::AccessDenied(trust::unrestricted(&user.provider)));
+        }
         let request = &self.request;
         if !request.provided_contexts.is_empty() {
             let text = "Squorum does not support provided contexts (sts:SetContext).";

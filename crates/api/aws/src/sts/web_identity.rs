@@ -7,6 +7,8 @@ use squorum_types::AccountId;
 
 use crate::iam::IamError;
 
+const SESSION_NAME_CLAIM: &str = "https://aws.amazon.com/role_session_name";
+
 /// Returns the token of a request, and the account of its role.
 pub(super) fn token(request: &Value) -> Result<(&str, AccountId), IamError> {
     if request.get("ProviderId").is_some() {
@@ -18,6 +20,20 @@ pub(super) fn token(request: &Value) -> Result<(&str, AccountId), IamError> {
     let account = text("RoleArn").split(':').nth(4).and_then(AccountId::parse);
     let account = account.ok_or_else(|| IamError::validation("Request ARN is invalid"))?;
     Ok((text("WebIdentityToken"), account))
+}
+
+/// Rejects a session name that differs from the one in the caller's token, if that has one.
+pub(super) fn check_session_name(caller: &Principal, name: &str) -> Result<(), IamError> {
+    let Identity::WebUser(user) = &caller.identity else {
+        return Ok(());
+    };
+    let mut claimed = user.claims.values(SESSION_NAME_CLAIM);
+    claimed.find(|it| *it != name).map_or(Ok(()), |claimed| {
+        Err(IamError::validation(format!(
+            "RoleSessionName must be {claimed:?}, because the token's claim {SESSION_NAME_CLAIM} \
+             has that value. An SDK takes the name from AWS_ROLE_SESSION_NAME."
+        )))
+    })
 }
 
 /// Adds the fields that describe the token to a result, if the caller presented one.

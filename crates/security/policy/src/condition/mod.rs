@@ -10,6 +10,7 @@ use crate::context::Context;
 use crate::error::Malformed;
 use crate::json::Json;
 use crate::key::Key;
+use crate::pattern::Pattern;
 
 /// The effect of the statement that a condition belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -99,6 +100,19 @@ impl Condition {
             Effect::Deny => claims.iter().any(holds_for_claim),
             Effect::Allow => claims.iter().all(holds_for_claim),
         }
+    }
+
+    /// Returns the lowercase name of the key and the patterns, if the condition holds only when the
+    /// key is present and matches one of them.
+    pub(crate) fn required_text(&self) -> Option<(&str, &[Pattern])> {
+        let (Expected::Text(patterns)
+        | Expected::TextIgnoringCase(patterns)
+        | Expected::Like(patterns)) = &self.expected
+        else {
+            return None;
+        };
+        let is_required = !self.operator.is_negated && !self.operator.holds_without_key();
+        is_required.then_some((&self.key_name, patterns))
     }
 
     /// Returns `true` if the condition limits access to specific principals, accounts or networks.

@@ -11,6 +11,7 @@ use std::borrow::Cow;
 pub(crate) use self::arn::ArnPattern;
 pub(crate) use self::syntax::Syntax;
 use self::variable::Variable;
+use crate::Budget;
 use crate::context::Context;
 use crate::values::{equal_ignoring_case, folding_steps};
 
@@ -133,6 +134,19 @@ impl Pattern {
     /// only wildcards and at least one of them is `*`.
     pub(crate) fn matches_anything(&self) -> bool {
         self.bytes.contains(&MANY) && self.bytes.iter().all(|byte| matches!(*byte, MANY | ONE))
+    }
+
+    /// Like [`matches`](Self::matches), for a pattern without variables and outside of a request.
+    pub(crate) fn matches_constant(&self, text: &str, case: Case) -> bool {
+        let (pattern, text) = (&self.bytes, text.as_bytes());
+        wildcards::match_ends(pattern, text, case)
+            .unwrap_or_else(|| automaton::any_matches(&[pattern], text, case, &Budget::default()))
+    }
+
+    /// Returns the text before, between and after the wildcards and variables.
+    pub(crate) fn literals(&self) -> Vec<&str> {
+        let literals = self.bytes.split(|byte| *byte >= VARIABLE);
+        Vec::from_iter(literals.map(|it| str::from_utf8(it).unwrap_or_default()))
     }
 
     pub(crate) fn is_empty(&self) -> bool {

@@ -33,6 +33,10 @@ impl ActionPattern {
         Ok(ActionPattern(Pattern::parse(text, syntax)))
     }
 
+    pub(super) fn covers(&self, action: &str) -> bool {
+        self.0.matches_constant(action, Case::Insensitive)
+    }
+
     pub(super) fn matches(&self, context: &Context<'_>) -> bool {
         self.0.matches(context.action, Case::Insensitive, context)
     }

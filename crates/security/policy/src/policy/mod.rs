@@ -10,6 +10,7 @@ mod public_access;
 mod resource;
 mod statement;
 mod stored;
+mod web_subjects;
 
 use std::collections::BTreeSet;
 

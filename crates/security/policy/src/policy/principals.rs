@@ -25,7 +25,7 @@ pub(crate) struct Principals {
     pub(super) names: Vec<PrincipalName>,
     services: Vec<String>,
     /// The identity providers listed under `Federated`.
-    providers: Vec<String>,
+    pub(super) providers: Vec<String>,
 }
 
 impl Principals {

@@ -27,7 +27,7 @@ pub(crate) struct Statement {
     pub(crate) index: usize,
     pub(crate) effect: Effect,
     pub(crate) applies_to: AppliesTo,
-    actions: PatternList<ActionPattern>,
+    pub(super) actions: PatternList<ActionPattern>,
     /// The resource patterns, or `None` if the statement applies to the resource that the policy is
     /// attached to.
     resources: Option<PatternList<ResourcePattern>>,

@@ -8,3 +8,4 @@ mod generator;
 mod naive;
 mod notation;
 mod random;
+mod web_subjects;
