@@ -13,6 +13,7 @@ import pytest
 
 from squorum_tests.backup.repository import Directory
 from squorum_tests.machines import network
+from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import Cluster, in_namespaces, on_loopback, peers_on_loopback
 from squorum_tests.nodes.large_cluster import LargeCluster
 from squorum_tests.nodes.node import Node, binary
@@ -53,18 +54,18 @@ def pytest_runtest_makereport(item):
 @pytest.fixture(scope="session")
 def shared_nodes(request, tmp_path_factory):
     directory = tmp_path_factory.mktemp("shared")
-    if request.config.getoption("--squorum-nodes") == 1:
-        nodes = [Node(directory)]
-        nodes[0].start()
-    elif (count := request.config.getoption("--squorum-nodes")) > 3:
-        large = LargeCluster(directory, count)
-        large.start()
-        large.wait_until_settled()
-        nodes = large.nodes
+    if (count := request.config.getoption("--squorum-nodes")) == 1:
+        cluster = Node(directory)
     else:
-        cluster = on_loopback(directory)
-        cluster.start()
-        nodes = cluster.nodes
+        cluster = LargeCluster(directory, count) if count > 3 else on_loopback(directory)
+    nodes = [cluster] if count == 1 else cluster.nodes
+    if access_keys.is_secured:
+        # With authentication, KmsMasterKeyId requires a master key.
+        for node in nodes:
+            keys.use_master_keys(node, "shared")
+    cluster.start()
+    if count > 3:
+        cluster.wait_until_settled()
     yield nodes
     for node in nodes:
         node.stop()

@@ -335,7 +335,7 @@ def sns_json(make: Requests) -> Cases:
         "filter of small objects": (400, lambda: make.subscribe(array('{"":0}', 260_000))),
         "filter below a long key": (200, lambda: make.subscribe(long_key)),
         "filter of long values": (200, lambda: make.subscribe(compact(texts))),
-        "data protection": (200, lambda: make.form("sns", "PutDataProtectionPolicy", protection)),
+        "data protection": (400, lambda: make.form("sns", "PutDataProtectionPolicy", protection)),
     }
 
 

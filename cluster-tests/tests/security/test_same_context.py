@@ -147,12 +147,17 @@ def test_conditions_ignore_the_case_of_any_tag_key(node, sqs, queue, user):
     assert code_of(as_user(node, key, pay).send) == "AccessDenied"
 
 
-def test_only_a_kms_key_keeps_anonymous_callers_out(node, queue):
+def test_only_a_kms_key_keeps_anonymous_callers_out(make_node):
     def status(action, **parameters):
         host = f"{node.place.host}:{node.port}"
         return json_call(host, action, {"QueueUrl": public.url, **parameters}).send().status
 
-    (public := queue()).set(Policy=document(allow("sqs:*", Principal="*")))
+    (node := make_node()).found_closed()
+    keys.use_master_keys(node, "one")
+    node.start()
+    sqs = client.of_service("sqs", node.endpoint, ROOT)
+    public = Queue(sqs, sqs.create_queue(QueueName="public")["QueueUrl"])
+    public.set(Policy=document(allow("sqs:*", Principal="*")))
     batch = [{"Id": "1", "MessageBody": "x"}]
     for attributes, expected in (
         ({"SqsManagedSseEnabled": "true"}, 200),

@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from squorum_tests.sqs import access_keys
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS
 from squorum_tests.sqs.client import ACCOUNT, REGION
 from squorum_tests.sqs.policies import allow, document
@@ -246,6 +247,9 @@ def test_delivery_policies_that_are_refused(topic):
 
 
 @pytest.mark.sns("1.17 4.16")
+@pytest.mark.skipif(
+    access_keys.is_secured, reason="a cluster with authentication rejects the policy"
+)
 def test_the_data_protection_policy_is_kept(sns, topic):
     sns.put_data_protection_policy(ResourceArn=topic.arn, DataProtectionPolicy='{"Name": "p"}')
     with invalid("DataProtectionPolicy…"):

@@ -30,6 +30,7 @@ mod iam;
 mod lambda;
 mod offload;
 mod port;
+mod protection;
 mod protocol;
 mod resource_policy;
 mod scheduler;

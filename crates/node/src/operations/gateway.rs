@@ -152,6 +152,10 @@ impl Identities for Gateway {
         self.records.access_now()
     }
 
+    fn has_master_key(&self) -> bool {
+        self.records.has_master_key()
+    }
+
     fn credential(
         &self,
         access_key_id: &str,

@@ -28,6 +28,10 @@ impl Identities for RecordStore {
         self.access_now()
     }
 
+    fn has_master_key(&self) -> bool {
+        self.master_key_ring.is_some()
+    }
+
     fn credential(
         &self,
         access_key_id: &str,

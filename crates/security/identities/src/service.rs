@@ -30,6 +30,9 @@ pub trait Identities: Records {
     /// Unlike [`Identities::access`], this method does not wait for the replica to catch up.
     fn access_now(&self) -> Result<Access, RecordError>;
 
+    /// Returns `true` if this node is configured with a master key file or a KMS.
+    fn has_master_key(&self) -> bool;
+
     /// Looks up an access key and its principal. `token` is the session token, if there is one.
     fn credential(
         &self,

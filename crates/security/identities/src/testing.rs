@@ -24,6 +24,10 @@ impl<T: HasRecords> Identities for T {
         })
     }
 
+    fn has_master_key(&self) -> bool {
+        false
+    }
+
     fn credential(
         &self,
         access_key_id: &str,

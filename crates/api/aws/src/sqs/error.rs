@@ -257,6 +257,13 @@ impl ApiError {
         ApiError::invalid(name, parameter, reason)
     }
 
+    pub(crate) fn no_master_key() -> ApiError {
+        ApiError::AttributeValueRejected {
+            name: crate::protection::KMS_KEY,
+            reason: crate::protection::NO_MASTER_KEY,
+        }
+    }
+
     pub(crate) fn unknown_attribute(name: &str) -> ApiError {
         ApiError::UnknownAttribute { name: echo(name) }
     }

@@ -15,6 +15,7 @@ use squorum_types::service::NewResource;
 
 use super::ActionResult;
 use super::tags::{self, Tag};
+use crate::protection::{self, KMS_KEY, NO_MASTER_KEY};
 use crate::resource_policy;
 use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid, throttled};
@@ -70,6 +71,10 @@ pub(super) async fn create(context: &Context<'_>, mut request: CreateRequest) ->
     let plan = || {
         let existing = context.find_topic()?;
         let mut new = new_topic(context, arn, &request)?;
+        let stored = existing.as_ref();
+        let key = request.attributes.get(KMS_KEY).map(String::as_str);
+        check_kms_key(context, stored, key).map_err(SnsError::in_attributes_parameter)?;
+        check_data_protection(context, stored, &request.data_protection_policy)?;
         let Some(existing) = existing else {
             new.record.value.deduplication_key = deduplication_key;
             if arn.is_fifo() {
@@ -209,6 +214,9 @@ pub(super) fn get(context: &Context<'_>) -> ActionResult {
 
 pub(super) async fn set(context: &Context<'_>, request: Request) -> ActionResult {
     let edit = |topic: &mut Topic| {
+        if request.attribute_name == KMS_KEY {
+            check_kms_key(context, Some(topic), Some(&request.attribute_value))?;
+        }
         set_attribute(
             context,
             topic,
@@ -259,8 +267,37 @@ pub(super) fn get_data_protection(context: &Context<'_>) -> ActionResult {
 }
 
 pub(super) async fn put_data_protection(context: &Context<'_>, request: Request) -> ActionResult {
-    let edit = |topic: &mut Topic| set_data_protection(topic, &request.data_protection_policy);
+    let edit = |topic: &mut Topic| {
+        check_data_protection(context, Some(topic), &request.data_protection_policy)?;
+        set_data_protection(topic, &request.data_protection_policy)
+    };
     context.edit(edit).await
+}
+
+fn check_kms_key(
+    context: &Context<'_>,
+    topic: Option<&Topic>,
+    key: Option<&str>,
+) -> Result<(), SnsError> {
+    match protection::rejects_kms_key(context.call, topic.map(|it| it.attribute(KMS_KEY)), key) {
+        true => Err(invalid(format_args!("{KMS_KEY}: {NO_MASTER_KEY}"))),
+        false => Ok(()),
+    }
+}
+
+fn check_data_protection(
+    context: &Context<'_>,
+    topic: Option<&Topic>,
+    policy: &str,
+) -> Result<(), SnsError> {
+    let stored = topic.map_or("", |it| &it.record.value.data_protection_policy);
+    match protection::rejects(context.call, stored, policy) {
+        true => Err(invalid(
+            "DataProtectionPolicy Reason: Squorum does not inspect messages, so the policy would \
+             protect nothing. Remove the policy.",
+        )),
+        false => Ok(()),
+    }
 }
 
 /// Stores a data protection policy. The policy is returned to clients, but it is never applied to

@@ -5,6 +5,7 @@ use squorum_types::service::Authorized;
 use squorum_types::service::{CreateQueue, NewResource, QueueInfo, ServiceError};
 
 use super::required;
+use crate::protection::rejects_kms_key;
 use crate::protocol::Response;
 use crate::resource_policy::are_equivalent;
 use crate::sqs::authorize::Source;
@@ -29,6 +30,10 @@ pub(super) async fn handle(
             .authorize_redrive(Source::New(&create), &redrive.target)
             .await?;
     }
+    let key = create.attributes.kms_master_key_id.as_deref();
+    if rejects_kms_key(context.call, None, key) {
+        Box::pin(check_key_is_stored(context, &create)).await?;
+    }
     context.check_initial_controls(&mut create).await?;
     let policy = create.attributes.policy.as_deref();
     context.check_tag_case(&create.tags, None)?;
@@ -47,6 +52,18 @@ pub(super) async fn handle(
     };
     let queue_url = Some(context.queue_url(&queue).into());
     Ok(Response::json(&CreateQueueResult { queue_url })?)
+}
+
+/// Fails unless the queue exists with the request's `KmsMasterKeyId`.
+async fn check_key_is_stored(context: &Context<'_>, create: &CreateQueue) -> Result<(), ApiError> {
+    let (service, caller) = (context.service, context.caller);
+    service.catch_up().await?;
+    let found = service.find_queue(caller, &caller.account, &create.name);
+    match found.await {
+        Ok(it) if it.attributes.kms_master_key_id == create.attributes.kms_master_key_id => Ok(()),
+        Ok(_) | Err(ServiceError::QueueDoesNotExist) => Err(ApiError::no_master_key()),
+        Err(error) => Err(error.into()),
+    }
 }
 
 /// Retries a `CreateQueue` request that failed because the existing queue has a different policy.

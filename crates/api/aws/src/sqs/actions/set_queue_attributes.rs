@@ -1,5 +1,6 @@
 use squorum_types::QueueAttributes;
 
+use crate::protection::rejects_kms_key;
 use crate::protocol::Response;
 use crate::sqs::authorize::Source;
 use crate::sqs::context::{Context, Queue};
@@ -16,9 +17,16 @@ pub(super) async fn handle(
     let given = request.attributes.filter(|given| !given.is_empty());
     let attributes = given.ok_or_else(|| ApiError::missing("Attribute.Name"))?;
     let mut changes = validation::check_attribute_changes(queue, &attributes)?;
+    let stored = queue.attributes.kms_master_key_id.as_deref();
+    let key = changes
+        .kms_master_key_id
+        .as_ref()
+        .and_then(Option::as_deref);
+    if rejects_kms_key(context.call, stored, key) {
+        return Err(ApiError::no_master_key());
+    }
     // Switching to SQS-managed encryption removes the queue's KMS settings.
-    if changes.sqs_managed_sse_enabled == Some(true) && queue.attributes.kms_master_key_id.is_some()
-    {
+    if changes.sqs_managed_sse_enabled == Some(true) && stored.is_some() {
         changes.kms_master_key_id.get_or_insert(None);
         let reuse_period = &mut changes.kms_data_key_reuse_period_seconds;
         reuse_period.get_or_insert(QueueAttributes::KMS_REUSE_SECONDS_DEFAULT);
