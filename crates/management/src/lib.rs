@@ -80,6 +80,7 @@ impl ManagedNode {
         let administration = Arc::new(Administration {
             node: Arc::clone(&node),
             gateway: Arc::clone(node.gateway()),
+            resource_scan: administration::ResourceScan::default(),
         });
         ManagedNode {
             backups: Backups::new(Arc::clone(&node), Arc::clone(&monitor)),

@@ -14,6 +14,8 @@ mod kms_keys;
 mod members;
 mod placement;
 mod recovery;
+mod resource_findings;
+mod resource_scan;
 mod scrub;
 mod stop;
 mod upgrade;
@@ -31,6 +33,7 @@ pub use self::kms_keys::{KmsKeyUse, MessageScan, NeededKmsKeys};
 pub use self::members::{AdministrationError, FewerReplicas};
 pub use self::placement::{Assumptions, PlacementError, RebalanceForecast};
 pub use self::recovery::RecoveryError;
+pub(crate) use self::resource_scan::ResourceScan;
 pub use self::scrub::ScrubOverview;
 pub use self::stop::{Shortcoming, StopAnswer, StopDecision, StopMode};
 pub use self::upgrade::UpgradeError;
@@ -40,4 +43,5 @@ pub use self::upgrade::UpgradeError;
 pub struct Administration {
     pub(crate) node: Arc<Node>,
     pub(crate) gateway: Arc<Gateway>,
+    pub(crate) resource_scan: ResourceScan,
 }

@@ -23,7 +23,8 @@ impl Observer {
             finding.into_iter().for_each(|finding| status.add(finding));
         }
         let findings = self.administration.encryption_findings().into_iter();
-        for finding in findings.chain(self.administration.disk_findings()) {
+        let findings = findings.chain(self.administration.disk_findings());
+        for finding in findings.chain(self.administration.resource_findings()) {
             status.add(finding);
         }
         if let Some(problem) = self.node.service_problem()
@@ -51,7 +52,8 @@ impl Observer {
 
     /// Returns the status after fetching new reports from the members that are polled only rarely.
     pub async fn current_status(&self) -> ClusterStatus {
-        self.node.members.view.refresh().await;
+        let scan = self.administration.scan_resources();
+        futures::join!(self.node.members.view.refresh(), scan);
         self.status()
     }
 
