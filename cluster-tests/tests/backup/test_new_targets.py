@@ -44,8 +44,8 @@ def test_a_restored_cluster_has_a_backup(start_node, repository, tmp_path):
     repository.create(restored)
 
 
-def test_the_check_needs_only_the_permission_for_backups(start_node, secured, tmp_path):
-    key = new_user(connect(node := start_node(secured), "iam"), "job", allow("squorum:Backup"))
+def test_the_check_needs_only_the_permissions_for_backups(start_node, secured, tmp_path):
+    key = new_user(connect(node := start_node(secured), "iam"), "job", allow("squorum:Backup*"))
     environment = {"SQUORUM_DATA_DIR": str(tmp_path / "absent"), **key.environment}
     first, second = (Repository(tmp_path / it, tmp_path, **environment) for it in ("one", "two"))
     first.may_be_new = False

@@ -130,7 +130,8 @@ def test_access_keys_authorize_the_commands(start_node, secured, repository):
     assert "squorum:Backup" in as_user(source, "wrong", "squorum:Restore").fail(
         "create", node=source
     )
-    assert as_user(source, "right", "squorum:Backup").create(source)["warning"] is None
+    both = ["squorum:Backup", "squorum:BackupSecrets"]
+    assert as_user(source, "right", both).create(source)["warning"] is None
     assert "squorum:Restore" in as_user(target, "a", "squorum:Backup").fail("restore", node=target)
     restored = as_user(target, "b", "squorum:Restore").restore(target)
     assert {key["user"] for key in restored["access_keys"]} == {None, "right", "wrong"}

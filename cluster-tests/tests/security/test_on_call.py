@@ -1,4 +1,4 @@
-"""The user that `squorum user add --on-call` creates sees everything and changes nothing."""
+"""The user that `squorum user add --on-call` creates sees no secret and changes nothing."""
 
 import configparser
 import json
@@ -24,6 +24,11 @@ PRIVILEGED = {"/access", "/backup/chunk", "/backup/chunks", "/restore", f"{SCHED
 QUERIES = {
     "/status/queue": (("name", "jobs.fifo"),),
     "/policy/explain": (("action", "sqs:ListQueues"), ("user", "ana")),
+}
+# The first reveals the secrets in a URL. The others belong to features that Squorum does not have.
+DENIED_READS = {
+    "GetSubscriptionAttributes",
+    *("GetEndpointAttributes", "GetPlatformApplicationAttributes", "GetSMSAttributes"),
 }
 both_kinds = pytest.mark.parametrize("options", [(), ("--read-messages",)], ids=["plain", "reads"])
 
@@ -152,7 +157,8 @@ def test_only_actions_that_read_a_configuration_are_allowed(node, options):
     for service, action, request in requests_of_every_action(node):
         answer = Signer(user.key, service=service).sign(request).send()
         is_denied = answer.status == 403 and b"not authorized to perform" in answer.body
-        if is_denied == action.startswith(("Get", "List", "Simulate")):
+        is_read = action.startswith(("Get", "List", "Simulate"))
+        if is_denied == (is_read and action not in DENIED_READS):
             wrong.append(f"{service}:{action}: {answer.status} {answer.body!r}")
     assert wrong == []
 

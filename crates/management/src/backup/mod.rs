@@ -4,6 +4,7 @@
 //! moment     pauses all leaders, so that their snapshots show the same moment
 //! leader     a leader's part in that pause
 //! snapshots  holds a leader's snapshots and reads chunks from them
+//! secrets    keeps plaintext secrets from callers who may not read them
 //! restore    loads a backup into the cluster through the Raft logs
 //! admission  checks that the cluster can accept a backup
 //! space      keeps a restore within the space on the disks
@@ -21,6 +22,7 @@ mod leader;
 mod moment;
 mod restore;
 pub mod salvage;
+mod secrets;
 mod shard_steps;
 mod snapshots;
 mod space;
@@ -75,6 +77,12 @@ pub enum BackupError {
     /// The request cannot succeed in the cluster's current state.
     #[error("{0}")]
     Rejected(String),
+    #[error(
+        "the backup would reveal secret access keys, because no master key encrypts them yet; give \
+         every node a master key with --master-key-file, or grant this user the permission \
+         squorum:BackupSecrets"
+    )]
+    PlaintextSecrets,
 }
 
 impl From<ServiceError> for BackupError {

@@ -40,6 +40,11 @@ impl Skeleton {
         Ok(last_backup.is_some() || !RestoreState::read(&self.0)?.backup.is_empty())
     }
 
+    /// Returns `true` if the collected rows include a secret that no master key encrypts.
+    pub fn has_plaintext_secrets(&self) -> Result<bool, FormatError> {
+        Ok(keys_of_secrets(&self.0)?.contains(&None))
+    }
+
     /// Opens the collected rows with the state machines.
     pub fn outline(&self) -> Result<Outline, FormatError> {
         Outline::read(&self.0, |shard| Summary::read(&self.0, shard))
@@ -169,18 +174,25 @@ impl Outline {
     }
 }
 
+/// Returns the master keys that encrypt the secret records, with `None` for those in plaintext.
+fn keys_of_secrets<V: View>(meta: &V) -> Result<BTreeSet<Option<String>>, StoreError> {
+    let mut names = BTreeSet::new();
+    for all in RecordKind::SECRET.map(RecordKey::all_of) {
+        let rows = read::records(meta, all.as_bytes()..&all.end(), usize::MAX)?;
+        names.extend(
+            rows.iter()
+                .map(|row| encrypted_by(&row.value).map(str::to_owned)),
+        );
+    }
+    Ok(names)
+}
+
 /// Finds the current master key, and any older ones that still encrypt a record.
 fn needed_keys<V: View>(meta: &V, kms_cluster_id: ClusterId) -> Result<NeededKeys, StoreError> {
     let value = |key: RecordKey| Ok::<_, StoreError>(read::record(meta, key.as_bytes())?.unzip().1);
     let encryption = value(RecordKey::encryption())?.map(typed::decode::<EncryptionRecord>);
     let mut names = BTreeSet::from_iter(encryption.transpose()?.map(|it| it.master_key));
-    for all in RecordKind::SECRET.map(RecordKey::all_of) {
-        let rows = read::records(meta, all.as_bytes()..&all.end(), usize::MAX)?;
-        names.extend(
-            rows.iter()
-                .filter_map(|row| Some(encrypted_by(&row.value)?.to_owned())),
-        );
-    }
+    names.extend(keys_of_secrets(meta)?.into_iter().flatten());
     let stored: ServiceKeys = typed::decode(value(RecordKey::service_keys())?.unwrap_or_default())?;
     let mut wrapped = stored.keys;
     wrapped.retain(|key| {

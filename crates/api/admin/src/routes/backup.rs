@@ -7,6 +7,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use axum::Extension;
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -16,9 +17,11 @@ use squorum_admin_api::backup::{
 };
 use squorum_admin_api::parse_node_id;
 use squorum_management::ManagedNode;
-use squorum_management::backup::{BackupError, ChunkPlace, Moment, SnapshotId};
+use squorum_management::backup::{BackupError, Backups, ChunkPlace, Moment, SnapshotId};
+use squorum_types::service::Authorized;
 use squorum_types::{GroupId, Timestamp};
 
+use super::Target;
 use super::request::JsonBody;
 use super::response::{json, rejection};
 use crate::state::AdminState;
@@ -35,6 +38,7 @@ pub(super) async fn on_node<F: Future<Output = Result<Response, BackupError>>>(
         Ok(response) => return response,
         Err(BackupError::Unavailable(reason)) => (StatusCode::SERVICE_UNAVAILABLE, reason),
         Err(BackupError::Rejected(reason)) => (StatusCode::CONFLICT, reason),
+        Err(error @ BackupError::PlaintextSecrets) => (StatusCode::FORBIDDEN, error.to_string()),
     };
     rejection(
         status,
@@ -44,11 +48,15 @@ pub(super) async fn on_node<F: Future<Output = Result<Response, BackupError>>>(
 
 pub(crate) async fn step(
     State(state): State<AdminState>,
+    Extension(target): Extension<Authorized<Target>>,
     JsonBody(step): JsonBody<BackupStep>,
 ) -> Response {
     on_node(&state, |node| async move {
         match step {
             BackupStep::Begin { max_pause_ms } => {
+                if target.hides_secrets {
+                    node.backups.check_stored_secrets()?;
+                }
                 let moment = node
                     .backups
                     .capture_moment(Duration::from_millis(max_pause_ms));
@@ -122,12 +130,16 @@ fn invalid_place() -> Response {
 
 pub(crate) async fn list_chunks(
     State(state): State<AdminState>,
+    Extension(target): Extension<Authorized<Target>>,
     Query(query): Query<PlaceQuery>,
 ) -> Response {
     let Some(place) = query.parse() else {
         return invalid_place();
     };
     on_node(&state, |node| async move {
+        if target.hides_secrets {
+            node.backups.check_encryption()?;
+        }
         let page = node.backups.list_chunks(place).await?;
         let chunks = page.chunks.into_iter().map(|(start, chunk)| ListedChunk {
             start: hex::encode(start),
@@ -149,13 +161,18 @@ pub(crate) async fn list_chunks(
 
 pub(crate) async fn read_chunk(
     State(state): State<AdminState>,
+    Extension(target): Extension<Authorized<Target>>,
     Query(query): Query<PlaceQuery>,
 ) -> Response {
     let Some(place) = query.parse() else {
         return invalid_place();
     };
     on_node(&state, |node| async move {
-        let chunk = node.backups.read_chunk(place).await?;
+        let chunk = node.backups.read_chunk(place.clone()).await?;
+        if target.hides_secrets {
+            node.backups.check_encryption()?;
+            Backups::check_chunk(place.group, &chunk)?;
+        }
         Ok(([(header::CONTENT_TYPE, CHUNK_CONTENT_TYPE)], chunk).into_response())
     })
     .await

@@ -35,4 +35,4 @@ mod topics;
 mod upgrade;
 
 pub(crate) use self::route::{AuditedResponse, Route, RouteHandler, Rule, Target};
-pub(crate) use self::table::{CHANGE_MEMBERS, GET_STATUS, sections};
+pub(crate) use self::table::{BACKUP, BACKUP_SECRETS, CHANGE_MEMBERS, GET_STATUS, sections};

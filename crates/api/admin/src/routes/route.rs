@@ -75,6 +75,8 @@ pub(crate) struct Target {
     pub(crate) visible_queues: Option<HashSet<QueueId>>,
     /// The same for the ARNs of topics.
     pub(crate) visible_topics: Option<BTreeSet<String>>,
+    /// Whether the caller may take a backup only if it contains no secret in plaintext.
+    pub(crate) hides_secrets: bool,
 }
 
 /// A response extension that the audit log records instead of the response's body.

@@ -48,7 +48,8 @@ use crate::hosts::Hosts;
 pub(crate) const GET_STATUS: &str = "squorum:GetStatus";
 pub(crate) const CHANGE_MEMBERS: &str = "squorum:ChangeMembers";
 const PEEK_MESSAGES: &str = "squorum:PeekMessages";
-const BACKUP: &str = "squorum:Backup";
+pub(crate) const BACKUP: &str = "squorum:Backup";
+pub(crate) const BACKUP_SECRETS: &str = "squorum:BackupSecrets";
 const RESTORE: &str = "squorum:Restore";
 const SCRUB: &str = "squorum:Scrub";
 
@@ -223,7 +224,7 @@ fn peeking() -> Vec<Route> {
     vec![
         Route::get("/queues/{account}/{name}/messages", Messages(PEEK_MESSAGES), messages::messages)
             .audited_as(messages::search)
-            .hosts(Hosts::AnyUnlessLoopback)
+            .hosts(Hosts::Any)
             .summary("Reads messages without receiving them.")
             .details("Peeking does not change receive counts, visibility timeouts or message \
                 order. Each request is recorded in the audit log. The request is denied if an \
@@ -266,7 +267,7 @@ fn peeking() -> Vec<Route> {
 fn grouping() -> Vec<Route> {
     vec![
         Route::get("/queues/{account}/{name}/causes", Messages(PEEK_MESSAGES), messages::causes)
-            .hosts(Hosts::AnyUnlessLoopback)
+            .hosts(Hosts::Any)
             .summary("Groups the visible messages of a dead-letter queue by cause.")
             .details("Messages form a group if they have the same source, the same kind of cause and \
                 the same pattern, which is the error without its stack frames and data. A page \
@@ -601,7 +602,8 @@ fn backups() -> Vec<Route> {
             .details("`squorum backup create` uses this route and the next two. A node \
                 releases its snapshot if it is not read for two minutes, so the command regularly \
                 reads the empty chunk at `start=ff` from each node. Status 503 means that the \
-                request can be repeated.")
+                request can be repeated. Unless a master key encrypts every secret, all three routes \
+                also require `squorum:BackupSecrets`.")
             .request::<BackupStep>()
             .response::<BackupBegun>()
             .response::<BackupEnded>(),

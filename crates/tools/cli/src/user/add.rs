@@ -1,6 +1,9 @@
 //! `squorum user add`: creates a user with an access key and, optionally, a policy.
 
+use std::time::Duration;
+
 use clap::{ArgGroup, Args};
+use squorum_admin_api::keys::KeyReport;
 use squorum_client::RequestError;
 use squorum_client::aws::Element;
 use squorum_client::connection::ConnectionArguments;
@@ -11,6 +14,8 @@ use squorum_types::AccountId;
 use super::grant::{GrantedAction, backup_policy, on_call_policy, pattern, policy, roles_policy};
 use super::requests::{Iam, IamError, text};
 use super::{new_key, remove};
+
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("resources").args(["queue", "topic", "schedule"]).multiple(true).requires("allow")))]
@@ -48,7 +53,7 @@ pub(super) struct AddArguments {
     #[arg(long, value_name = "ROLE", requires = "schedule")]
     role: Vec<String>,
 
-    /// Allow the user to see everything except the contents of messages, and to change nothing
+    /// Allow the user to see everything except messages and the secrets in URLs, and to change nothing
     #[arg(long)]
     on_call: bool,
 
@@ -58,10 +63,15 @@ pub(super) struct AddArguments {
 
     /// Allow the user to take backups
     ///
-    /// A backup contains the messages of all accounts. Without encryption at rest, it also reveals
-    /// every secret access key, including those of the root users.
+    /// A backup contains the messages of all accounts. The cluster must have a master key, so that
+    /// the user cannot read the secret access keys in a backup.
     #[arg(long)]
     backup: bool,
+
+    /// With --backup, also allow backups without a master key, which reveal every secret access key,
+    /// including those of the root users
+    #[arg(long, requires = "backup")]
+    read_secrets: bool,
 }
 
 impl AddArguments {
@@ -97,6 +107,9 @@ pub(super) fn add(
     output: Output,
 ) -> Result<(), IamError> {
     arguments.check(connection)?;
+    if arguments.backup && !arguments.read_secrets {
+        check_encryption(connection)?;
+    }
     let name = arguments.name.as_str();
     let user = iam
         .call("CreateUser", &[("UserName", name)])?
@@ -108,6 +121,26 @@ pub(super) fn add(
         // ignored because the original error is more useful.
         let _ = remove::remove(iam, name);
     })
+}
+
+/// Fails if the cluster would refuse the backups of a user who may not read secrets.
+fn check_encryption(connection: &ConnectionArguments) -> Result<(), RequestError> {
+    let keys = connection
+        .admin()
+        .and_then(|it| it.get::<KeyReport>("/keys", TIMEOUT));
+    let keys = keys.map_err(|error| {
+        RequestError::Other(format!(
+            "cannot check that a master key encrypts the secrets, which --backup requires: {error}"
+        ))
+    })?;
+    if keys.master_key.is_none() || keys.secrets.iter().any(|it| it.master_key.is_none()) {
+        return Err(RequestError::other(
+            "this user's backups would reveal secret access keys, because no master key encrypts \
+             them yet; give every node a master key with --master-key-file, or add --read-secrets \
+             to grant the permission squorum:BackupSecrets",
+        ));
+    }
+    Ok(())
 }
 
 fn add_policies(iam: &Iam, arguments: &AddArguments, user: &Element) -> Result<(), IamError> {
@@ -128,7 +161,9 @@ fn add_policies(iam: &Iam, arguments: &AddArguments, user: &Element) -> Result<(
     let policies = [
         (!arguments.role.is_empty()).then(|| ("roles", roles_policy(&arguments.role, account))),
         (arguments.on_call).then(|| ("on-call", on_call_policy(arguments.read_messages))),
-        arguments.backup.then(|| ("backup", backup_policy())),
+        arguments
+            .backup
+            .then(|| ("backup", backup_policy(arguments.read_secrets))),
     ];
     let policies = policies
         .into_iter()

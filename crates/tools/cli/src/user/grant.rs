@@ -74,7 +74,7 @@ pub(super) fn pattern(kind: Kind, text: &str) -> Result<Reference, String> {
     found.ok_or_else(|| format!("must identify a {kind}, or be a pattern such as orders-*"))
 }
 
-/// Builds a policy that allows every action that changes nothing and returns no message.
+/// Builds a policy that allows every action that changes nothing and returns no message or secret.
 pub(super) fn on_call_policy(reads_messages: bool) -> Value {
     let mut actions = vec![
         "squorum:GetStatus",
@@ -87,7 +87,9 @@ pub(super) fn on_call_policy(reads_messages: bool) -> Value {
     actions.extend([
         "sqs:Get*",
         "sqs:List*",
-        "sns:Get*",
+        // `sns:GetSubscriptionAttributes` is left out, because it reveals the secrets in a URL.
+        "sns:GetDataProtectionPolicy",
+        "sns:GetTopicAttributes",
         "sns:List*",
         "lambda:Get*",
         "lambda:List*",
@@ -98,8 +100,10 @@ pub(super) fn on_call_policy(reads_messages: bool) -> Value {
     allow_everywhere("OnCall", &actions)
 }
 
-pub(super) fn backup_policy() -> Value {
-    allow_everywhere("Backup", &["squorum:Backup"])
+pub(super) fn backup_policy(reads_secrets: bool) -> Value {
+    let mut actions = vec!["squorum:Backup"];
+    actions.extend(reads_secrets.then_some("squorum:BackupSecrets"));
+    allow_everywhere("Backup", &actions)
 }
 
 fn allow_everywhere(sid: &str, actions: &[&str]) -> Value {

@@ -115,7 +115,7 @@ impl Client {
             let place = place.clone();
             match self.call(async move |node| read(node, place).await).await {
                 Some(Ok(value)) => return Some(value),
-                Some(Err(BackupError::Rejected(_))) => return None,
+                Some(Err(BackupError::Rejected(_) | BackupError::PlaintextSecrets)) => return None,
                 Some(Err(BackupError::Unavailable(_))) => self.back_off().await,
                 None => {}
             }

@@ -192,7 +192,9 @@ impl Client {
             match result {
                 _ if self.random.once_in(80) => return Err(Stop::Killed),
                 Some(Ok(value)) => return Ok(value),
-                Some(Err(BackupError::Rejected(reason))) => return Err(Stop::Rejected(reason)),
+                Some(Err(error @ (BackupError::Rejected(_) | BackupError::PlaintextSecrets))) => {
+                    return Err(Stop::Rejected(error.to_string()));
+                }
                 Some(Err(BackupError::Unavailable(_))) => self.back_off().await,
                 None => {}
             }
