@@ -11,7 +11,7 @@ use squorum_client::admin::AdminClient;
 use squorum_client::confirm::ConfirmArguments;
 use squorum_client::connection::ConnectionArguments;
 use squorum_client::output::{
-    Output, OutputArguments, complain, count, json_pretty, print_result, render,
+    Output, OutputArguments, complain, count, json_pretty, make_private, print_result, render,
 };
 use squorum_client::{RequestError, table};
 use squorum_types::AccountId;
@@ -27,7 +27,8 @@ const ROWS_MAX: usize = 20;
 
 const AFTER_HELP: &str = "\
 Run this command on a node, as a user that can read the node's data directory. Access to that directory proves
-that you own the cluster. New keys are printed once, in the format of ~/.aws/credentials.
+that you own the cluster. New keys are printed once, in the format of ~/.aws/credentials. If you redirect them to
+a file, the command makes that file private.
 
 To enable authentication without interrupting existing clients:
   1. Run `squorum secure --prepare` to create the root access keys.
@@ -46,8 +47,8 @@ enable authentication.
 ";
 const ENABLED: &str = "\
 Authentication is enabled. The cluster now verifies request signatures and enforces your policies.
-The cluster also needs --cluster-tls-directory to secure traffic between nodes, and --master-key-file
-to encrypt messages and secrets on disk. `squorum status` reports whether either is missing.
+To encrypt messages and secrets on disk, the cluster also needs --master-key-file. `squorum status`
+reports whether it is missing.
 ";
 
 #[derive(Debug, Args)]
@@ -94,6 +95,7 @@ fn secure(arguments: &SecureArguments) -> Result<String, RequestError> {
     if arguments.check {
         return check(&admin, output);
     }
+    make_private()?;
     let should_enable = !arguments.prepare && !arguments.new_root_key;
     let should_grant = should_enable && offer_grants(arguments, &admin)?;
     if arguments.new_root_key {

@@ -9,7 +9,10 @@
 )]
 
 use std::fmt::Display;
+use std::fs::{File, Permissions};
 use std::io::{self, ErrorKind, IsTerminal, Write};
+use std::os::fd::AsFd;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
@@ -68,6 +71,32 @@ pub fn json_line(value: &impl Serialize) -> serde_json::Result<String> {
 /// Formats a count with a noun, adding a plural "s" unless the count is 1.
 pub fn count(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+/// Removes the access of other users to the file that standard output is redirected to, if there is
+/// one. A command must call this before it creates or prints a secret.
+pub fn make_private() -> Result<(), RequestError> {
+    let restrict = || {
+        let file = File::from(io::stdout().as_fd().try_clone_to_owned()?);
+        let is_shared = || {
+            file.metadata()
+                .map(|it| it.is_file() && it.mode() & 0o077 != 0)
+        };
+        if is_shared()? {
+            file.set_permissions(Permissions::from_mode(file.metadata()?.mode() & 0o700))?;
+        }
+        match is_shared()? {
+            true => Err(io::Error::other("its file system ignores permissions")),
+            false => Ok(()),
+        }
+    };
+    restrict().map_err(|error| {
+        RequestError::Other(format!(
+            "the output would contain a secret, but other users can access the file that it is \
+             redirected to, and the file cannot be made private: {error}; run `chmod 600` on the \
+             file as its owner, or redirect the output to another file"
+        ))
+    })
 }
 
 /// Writes text to standard output, which may be redirected to an existing file. The text is written

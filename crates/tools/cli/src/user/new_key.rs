@@ -1,7 +1,7 @@
 //! Creates an access key and prints its secret.
 
 use serde::Serialize;
-use squorum_client::output::{Output, complain, json_pretty};
+use squorum_client::output::{Output, complain, json_pretty, make_private};
 
 use super::requests::{Iam, IamError, text};
 use crate::new_profile::{ProfileNames, comment, print, section};
@@ -16,6 +16,7 @@ struct NewKey {
 
 /// Creates an access key and prints it. If printing fails, the key is deleted.
 pub(super) fn create(iam: &Iam, user: &str, output: Output) -> Result<(), IamError> {
+    make_private()?;
     let key = create_access_key(iam, user)?;
     print(&key.format(output)?).map_err(|error| {
         let id = key.access_key_id;
