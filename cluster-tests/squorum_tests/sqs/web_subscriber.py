@@ -1,11 +1,13 @@
 """A web service that subscribes to a topic, and the delivery policies that tests give it."""
 
 import base64
+import hashlib
 import itertools
 import subprocess
 import tempfile
 from collections.abc import Sequence
 from pathlib import Path
+from urllib.parse import urlsplit
 
 from squorum_tests.programs.web_endpoint import Handler, Raw, Request, Response, Route
 from squorum_tests.sqs.client import ACCOUNT, REGION
@@ -66,6 +68,12 @@ def subscribe(topic: Topic, endpoint: str, **attributes: object) -> Subscription
         ReturnSubscriptionArn=True,
     )
     return Subscription(topic.sns, response["SubscriptionArn"])
+
+
+def with_masked_path(url: str) -> str:
+    """Returns a URL as Squorum shows it. The URL must end with its path."""
+    path = urlsplit(url).path
+    return f"{url.removesuffix(path)}/****{hashlib.sha256(path.encode()).hexdigest()[:4]}"
 
 
 def function_arn(name: str, account: str = ACCOUNT) -> str:

@@ -16,6 +16,7 @@ from squorum_tests.sqs.web_subscriber import (
     redrive_to,
     retries,
     subscribe,
+    with_masked_path,
 )
 
 FUNCTIONS = ("audit", "orphan", "paused", "resize", "unused")
@@ -80,7 +81,7 @@ def test_functions_are_listed_without_their_passwords(node, web):
         it["name"]: it
         for it in json.loads(run(node, "function", "list", "-o", "json"))["functions"]
     }
-    url = with_password(web.url, "****") + "/unused"
+    url = with_masked_path(with_password(web.url, "****") + "/unused")
     settings = {"url": url, "format": "http", "timeout_seconds": 30, "concurrency": 10}
     assert set(listed["unused"].pop("last_minute").values()) == {0}
     assert listed["unused"] == {"name": "unused", "settings": settings, "triggers": []}
@@ -162,11 +163,11 @@ def test_a_topic_shows_each_kind_of_subscription(node, shared_nodes, web):
     wait_for(lambda: all(arn in finding(it, "subscription-failing") for it in shared_nodes))
 
     shown = json.loads(run(node, "topic", "show", "orders", "-o", "json"))["subscriptions"]
-    masked = with_password(route.url, "****")
+    masked = with_masked_path(with_password(route.url, "****"))
     assert {it["endpoint"]: (it["protocol"], it["problem"]) for it in shown} == {
         queue.arn: ("sqs", None),
         function_arn("audit"): ("lambda", None),
-        f"{web.url}/pending": ("http", "unconfirmed"),
+        with_masked_path(f"{web.url}/pending"): ("http", "unconfirmed"),
         masked: ("http", "failing"),
     }
     assert all((it["queue"], it["trouble"]) == (it["endpoint"], it["problem"]) for it in shown)

@@ -77,7 +77,7 @@ def test_dead_letters_return_to_their_subscription_alone(make_node, open_console
         console = open_console(node)
         console.open(topic_route("events"))
         console.region("Flow").get_by_role("link", name="1 dead letter").click()
-        expect(console.rows("Causes")).to_contain_text(re.compile("the disk is full.*/hook"))
+        expect(console.rows("Causes")).to_contain_text(re.compile(r"the disk is full.*/\*{4}"))
         console.button("Redrive all").click()
         console.submit("Redrive 1 message")
         console.finish("Redrove 1 message.")

@@ -16,7 +16,7 @@ from squorum_tests.sqs.mapping import Mapping, assert_delivers, assert_stopped, 
 from squorum_tests.sqs.policies import allow, deny, document
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.topic import Topic
-from squorum_tests.sqs.web_subscriber import WebSubscriber, redrive_to, subscribe
+from squorum_tests.sqs.web_subscriber import WebSubscriber, redrive_to, subscribe, with_masked_path
 
 (RELEASE,) = (release for release in RELEASES if str(release) == "0.3.0")
 TOKEN = "no-line-has-this"
@@ -122,5 +122,5 @@ def test_a_token_in_a_url_becomes_a_secret(make_node, tmp_path, finish):
         node.wait_for_log("upgraded stored mappings")
         check(3)
         Repository(tmp_path / "backup", tmp_path).create(node)
-        assert keys.files_with(tmp_path / "backup", route.url.encode())
+        assert keys.files_with(tmp_path / "backup", with_masked_path(route.url).encode())
         assert keys.files_with(tmp_path / "backup", TOKEN.encode()) == []

@@ -13,6 +13,7 @@ from squorum_tests.sqs.access_keys import AccessKey
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.topic import follow
+from squorum_tests.sqs.web_subscriber import with_masked_path
 
 
 def test_a_declared_subscription_may_send_to_its_queue(user):
@@ -166,8 +167,8 @@ def test_a_rejected_change_reports_what_was_done(user):
 
 def test_an_unconfirmed_subscription_is_reported_and_requested_again(node, user, web_server):
     route = web_server.route("/hook/unconfirmed")
-    url = route.url
-    file = f"[[topics.t.subscriptions]]\nurl = '{url}'\nraw = true"
+    url = with_masked_path(route.url)
+    file = f"[[topics.t.subscriptions]]\nurl = '{route.url}'\nraw = true"
     assert len(user.apply(file)) == 2
     assert "is not confirmed" in user.run("export").stderr
     dry_run = user.try_apply(file, "--dry-run")

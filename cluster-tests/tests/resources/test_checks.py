@@ -7,6 +7,7 @@ import pytest
 from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.programs.documents import blocks
 from squorum_tests.programs.resources import EXAMPLE
+from squorum_tests.sqs.web_subscriber import with_masked_path
 
 MIGRATING = "docs/start/migrating.md"
 QUEUE = {"Jobs": {"Type": "AWS::SQS::Queue"}}
@@ -140,7 +141,7 @@ def assert_nothing_is_applied(user, file: str, *words: str) -> None:
 def test_a_url_outside_push_allow_is_found_first(user, web_server):
     url = web_server.route("/elsewhere").url
     file = f"[[topics.events.subscriptions]]\nurl = '{url}?token=sesame'"
-    assert_nothing_is_applied(user, file, "push-allow", url)
+    assert_nothing_is_applied(user, file, "push-allow", with_masked_path(url))
     assert "sesame" not in user.try_apply(file, "--dry-run").stderr
 
 

@@ -6,6 +6,7 @@ from squorum_tests.programs.documents import blocks
 from squorum_tests.programs.resources import EVERYTHING, PAGE, User
 from squorum_tests.sqs.policies import allow, document, trust
 from squorum_tests.sqs.topic import follow
+from squorum_tests.sqs.web_subscriber import with_masked_path
 
 USER = next(it for it in blocks(PAGE, "toml") if "[users." in it)
 CONTROL = "squorum:control:"
@@ -62,7 +63,7 @@ def test_what_leaves_the_file_is_a_difference_that_only_prune_removes(user, web_
         sqs.send_message(QueueUrl=user.queue_url("old"), MessageBody="a", DelaySeconds=delay)
     user.client("iam").create_access_key(UserName=user.region)
 
-    deleted = [f"subscription t -> {it}" for it in (route.url, "jobs")]
+    deleted = [f"subscription t -> {it}" for it in (with_masked_path(route.url), "jobs")]
     deleted += ["queue old", "topic old", "mapping jobs -> resize", "schedule g/s"]
     deleted += ["schedule-group g", f"user {user.region}", f"role {user.region}"]
     expected = {"queue jobs": ["policy", "max-rate", "max-messages"]}

@@ -12,6 +12,7 @@ from squorum_tests.programs.resources import EVERYTHING, EXAMPLE, User, wait_for
 from squorum_tests.programs.web_endpoint import WebEndpoint
 from squorum_tests.sqs import access_keys
 from squorum_tests.sqs.topic import follow
+from squorum_tests.sqs.web_subscriber import with_masked_path
 
 
 @pytest.fixture
@@ -109,7 +110,8 @@ def test_a_restart_asks_an_endpoint_that_was_down_to_confirm(make_node, file):
         node = make_node(arguments=("--resources", str(file), "--push-allow", server.url))
         node.start()
         node.wait_for_log("could not deliver messages")
-        assert f"t -> {route.url}" in wait_for_findings(node, "resources-unconfirmed")
+        name = f"t -> {with_masked_path(route.url)}"
+        assert name in wait_for_findings(node, "resources-unconfirmed")
         deadline = time.monotonic() + 60
         while node.status()["health"] != "degraded":
             assert time.monotonic() < deadline

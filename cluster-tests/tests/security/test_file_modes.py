@@ -3,17 +3,22 @@
 import os
 import signal
 import stat
+import subprocess
 from pathlib import Path
 
 import pytest
 
 from squorum_tests.backup.repository import Directory, Repository
-from squorum_tests.nodes.commands import run_as_user
+from squorum_tests.nodes.commands import environment_of_user, run_as_user
+from squorum_tests.nodes.node import binary
 from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.chaos import Chaos
 from squorum_tests.programs.lambda_runtimes import Host, function_run
+from squorum_tests.programs.web_endpoint import WebEndpoint
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
+from squorum_tests.sqs.topic import Topic, sns_at
+from squorum_tests.sqs.web_subscriber import subscribe
 from squorum_tests.workloads.dead_letters import make
 
 UMASK = 0o002
@@ -93,6 +98,67 @@ def test_keys_and_certificates_are_private_and_man_pages_are_not(tmp_path):
         assert done.returncode == 0, done.stderr
     assert_private(*secrets.rglob("*"))
     assert mode_of(tmp_path / "man/squorum.1") == 0o666 & ~UMASK
+
+
+def addresses_of(node) -> dict[str, str]:
+    return {
+        "AWS_ENDPOINT_URL": node.endpoint,
+        "SQUORUM_ADMIN": f"http://127.0.0.1:{node.admin_port}",
+        "SQUORUM_DATA_DIR": str(node.data_dir),
+    }
+
+
+def test_a_file_that_receives_a_secret_becomes_private(make_node, tmp_path):
+    def run(command: str, name: str, mode: str = "a") -> Path:
+        with (tmp_path / name).open(mode) as file:
+            done = run_as_user(tmp_path, *command.split(), stdout=file, **environment)
+        assert done.returncode == 0, done.stderr
+        return tmp_path / name
+
+    with WebEndpoint() as web:
+        node = make_node(arguments=("--push-allow", web.url))
+        node.start()
+        environment = addresses_of(node)
+        assert mode_of(run("export", "without-secrets")) == 0o666 & ~UMASK
+        subscribe(Topic(sns_at(node.endpoint), "t"), web.route("/secret").url)
+        files = [run("export", "resources"), run("secure", "credentials")]
+    environment["AWS_SHARED_CREDENTIALS_FILE"] = str(tmp_path / "credentials")
+    for number, command in enumerate(("user add a", "user new-key a", "secure --new-root-key")):
+        files.append(run(f"{command} -o json", f"key-{number}", "w"))
+    assert all("secret" in it.read_text() for it in files)
+    assert_private(*files)
+    assert mode_of(run("user list", "users")) == 0o666 & ~UMASK
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="creating a file of another user needs root")
+def test_no_key_is_created_for_a_file_that_cannot_be_made_private(own_node, tmp_path):
+    def secure() -> subprocess.CompletedProcess:
+        # Without this capability, root cannot change the mode of another user's file.
+        command = [
+            "setpriv",
+            "--bounding-set=-fowner",
+            binary("squorum", "SQUORUM_BINARY"),
+            "secure",
+        ]
+        environment = environment_of_user(tmp_path, **addresses_of(own_node))
+        with path.open("a") as file:
+            return subprocess.run(
+                command,
+                env=environment,
+                stdout=file,
+                stderr=subprocess.PIPE,
+                text=True,
+                timeout=120,
+            )
+
+    (path := tmp_path / "credentials").touch()
+    os.chown(path, 4711, 4711)
+    refused = secure()
+    assert (refused.returncode, path.read_text()) == (1, "")
+    assert "chmod 600" in refused.stderr
+    path.chmod(0o600)
+    assert secure().returncode == 0
+    assert "aws_secret_access_key" in path.read_text()
 
 
 def test_a_handler_keeps_the_umask(own_node, tmp_path):

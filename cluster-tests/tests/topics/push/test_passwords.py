@@ -21,6 +21,7 @@ from squorum_tests.sqs.web_subscriber import (
     redrive_to,
     retries,
     subscribe,
+    with_masked_path,
 )
 
 PASSWORD = "no-line-has-this"
@@ -222,7 +223,7 @@ def test_the_password_is_in_no_output_and_no_file(
     output.append(Cluster([node]).command(0, "topic", "show", "t").stdout)
     assert [text for text in output if PASSWORD in text] == []
     assert node.stop() == 0
-    assert with_password(made.url, "****") in audit_log.read_text()
+    assert with_masked_path(with_password(made.url, "****")) in audit_log.read_text()
     assert keys.files_with(tmp_path, PASSWORD.encode()) == []
 
     made.handler = requiring_basic(accepted := [])

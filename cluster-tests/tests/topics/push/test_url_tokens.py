@@ -10,7 +10,12 @@ from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.topic import Topic, sns_at
-from squorum_tests.sqs.web_subscriber import WebSubscriber, function_arn, subscribe
+from squorum_tests.sqs.web_subscriber import (
+    WebSubscriber,
+    function_arn,
+    subscribe,
+    with_masked_path,
+)
 
 TOKEN = "no-line-has-this"
 
@@ -62,7 +67,7 @@ def test_the_token_is_in_no_other_output_and_no_file(make_node, tmp_path_factory
         assert status == 200, path
         output.append(text)
     output.append(node.admin_post(f"{topics[0]}/match", {"message": "m"})[1])
-    assert all(f"{made.url}?token=****" in output[it] for it in (-1, -3, -4))
+    assert all(f"{with_masked_path(made.url)}?token=****" in output[it] for it in (-1, -3, -4))
     for command in (
         ("apply", str(resources), "--endpoint-url", node.endpoint),
         ("config", "show", *arguments),
@@ -73,7 +78,7 @@ def test_the_token_is_in_no_other_output_and_no_file(make_node, tmp_path_factory
     Repository(files / "backup", files).create(node)
     assert node.stop() == 0
     assert [text for text in output if TOKEN in text] == []
-    assert f"{made.url}?token=****" in (files / "audit").read_text()
+    assert f"{with_masked_path(made.url)}?token=****" in (files / "audit").read_text()
     for directory in (files, node.directory):
         assert keys.files_with(directory, TOKEN.encode()) == []
 

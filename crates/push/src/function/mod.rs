@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http::{HeaderMap, StatusCode};
-use squorum_functions::CallResult;
+use squorum_functions::{CallResult, EndpointUrl};
 use squorum_types::cause::truncate;
 
 pub(crate) use self::remote::RemoteFunction;
@@ -77,8 +77,16 @@ impl From<String> for Failure {
 impl Failure {
     /// Describes an error response. Its cause starts with the status alone, so that a table with
     /// narrow columns still shows some of the body.
-    pub(crate) fn of_response(reason: String, status: StatusCode, body: &[u8]) -> Failure {
-        let quoted = Failure::quoting(format!("HTTP {}", status.as_u16()), body);
+    pub(crate) fn of_response(
+        reason: String,
+        url: &EndpointUrl,
+        status: StatusCode,
+        body: &[u8],
+    ) -> Failure {
+        let body = url.mask_in(&String::from_utf8_lossy(
+            &body[..body.len().min(QUOTED_BYTES_MAX)],
+        ));
+        let quoted = Failure::quoting(format!("HTTP {}", status.as_u16()), body.as_bytes());
         Failure {
             details: Some(quoted.details.unwrap_or_else(|| format!("HTTP {status}"))),
             reason,

@@ -61,7 +61,12 @@ pub(super) fn interpret(function: &FunctionSettings, response: Response<Bytes>) 
         _ => false,
     };
     if !is_unavailable {
-        return Outcome::Failed(Failure::of_response(reason, head.status, &body));
+        return Outcome::Failed(Failure::of_response(
+            reason,
+            &function.url,
+            head.status,
+            &body,
+        ));
     }
     let seconds = header(&head, RETRY_AFTER.as_str()).and_then(|value| value.parse().ok());
     Outcome::Unavailable {

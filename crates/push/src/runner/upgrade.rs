@@ -1,11 +1,11 @@
-//! Converts the mappings and subscriptions that were stored before feature level 12. This runs on the
-//! leader of the metadata group, and keeps running because a restore can bring such records back.
+//! Converts the mappings and subscriptions that were stored at an earlier feature level. This runs on
+//! the leader of the metadata group, and keeps running because a restore can bring such records back.
 
 use std::error::Error;
 use std::time::Duration;
 
 use squorum_functions::records::is_original_queue;
-use squorum_functions::{Assignment, PushHost, mask_secrets};
+use squorum_functions::{Assignment, PushHost, stored_url};
 use squorum_proto::push::{EndpointSecret, Mapping};
 use squorum_proto::topic::{Subscription, Topic};
 use squorum_records::TypedRecords;
@@ -88,7 +88,7 @@ async fn mask_url(host: &dyn PushHost, arn: &str) -> Result<bool, UpgradeError> 
         return Ok(false);
     };
     let url = records::endpoint_of(host, &subscription.value)?;
-    let masked = mask_secrets(&url);
+    let masked = stored_url(&url, host.feature_level());
     if subscription.value.endpoint == masked {
         return Ok(false);
     }

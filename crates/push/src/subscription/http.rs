@@ -92,7 +92,7 @@ impl HttpDelivery {
         };
         let failure = || {
             let reason = format!("the endpoint responded with HTTP {}", response.status());
-            Failure::of_response(reason, response.status(), response.body())
+            Failure::of_response(reason, url, response.status(), response.body())
         };
         match response.status().as_u16() {
             200..=299 => Attempt::Delivered,

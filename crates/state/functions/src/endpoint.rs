@@ -9,8 +9,11 @@ use percent_encoding::percent_decode_str;
 use thiserror::Error;
 use url::{Position, Url};
 
+use crate::mask::{MASK, mask_password, mask_secrets};
+
 const URL_BYTES_MAX: usize = 2_048;
-const MASK: &str = "****";
+/// Minimum length of a path segment or a query value that is masked wherever a response has it.
+const TOKEN_BYTES_MIN: usize = 16;
 
 /// An `http` or `https` URL. `Display` and `Debug` [mask its secrets](mask_secrets).
 #[derive(Clone, PartialEq, Eq)]
@@ -79,6 +82,15 @@ impl EndpointUrl {
         mask_password(self.0.as_str())
     }
 
+    /// Masks the secrets of this URL in a response, because error pages often quote the request.
+    pub fn mask_in(&self, response: &str) -> String {
+        let target = &self.0[Position::BeforePath..Position::AfterQuery];
+        let whole = [target, self.path()].into_iter().filter(|it| *it != "/");
+        let tokens = target.split(['/', '?', '&', '=']);
+        let secrets = whole.chain(tokens.filter(|it| it.len() >= TOKEN_BYTES_MIN));
+        secrets.fold(response.to_owned(), |text, it| text.replace(it, MASK))
+    }
+
     /// Returns the decoded user name and password, if the URL has either.
     pub fn credentials(&self) -> Option<(String, String)> {
         let decode = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
@@ -98,70 +110,6 @@ impl fmt::Debug for EndpointUrl {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(self, f)
     }
-}
-
-/// Replaces the password in a URL with asterisks, and leaves the rest exactly as it is, as the lists
-/// of the SNS API do. Use [`mask_secrets`] for any other output.
-pub fn mask_password(url: &str) -> String {
-    let masked = split_credentials(url).and_then(|(scheme, credentials, host)| {
-        let (user, _) = credentials.split_once(':')?;
-        Some(format!("{scheme}://{user}:{MASK}{host}"))
-    });
-    masked.unwrap_or_else(|| url.to_owned())
-}
-
-/// Replaces the parts of a URL that commonly hold a secret with asterisks: the password, a user name
-/// without a password, the values in the query, and the fragment. The URL does not have to be valid.
-pub fn mask_secrets(url: &str) -> String {
-    let url = match split_credentials(url) {
-        // In an invalid URL, the `@` may be part of the query, so the rest cannot be shown either.
-        Some((scheme, credentials, _)) if credentials.contains(['?', '#']) => {
-            return format!("{scheme}://{MASK}");
-        }
-        Some((scheme, credentials, host)) => match credentials.split_once(':') {
-            None | Some((_, "")) => format!("{scheme}://{MASK}{host}"),
-            Some((user, _)) => format!("{scheme}://{user}:{MASK}{host}"),
-        },
-        None => url.to_owned(),
-    };
-    let (url, fragment) = match url.split_once('#') {
-        Some((url, _)) => (url, format!("#{MASK}")),
-        None => (url.as_str(), String::new()),
-    };
-    let Some((path, query)) = url.split_once('?') else {
-        return format!("{url}{fragment}");
-    };
-    let parameters = query.split('&').map(|it| match it.split_once('=') {
-        // A token without a name may end in base64 padding.
-        Some((name, value)) if !matches!(value, "" | "=") => format!("{name}={MASK}"),
-        _ => MASK.to_owned(),
-    });
-    format!("{path}?{}{fragment}", Vec::from_iter(parameters).join("&"))
-}
-
-/// Applies [`mask_secrets`] to each URL in a text, such as an error message that quotes its input.
-pub fn mask_urls(text: &str) -> String {
-    let is_delimiter = |it: char| it.is_whitespace() || matches!(it, '"' | '`');
-    let words = text.split_inclusive(is_delimiter).map(|part| {
-        let (word, delimiter) = part.split_at(part.trim_end_matches(is_delimiter).len());
-        match word.contains("://") {
-            true => mask_secrets(word) + delimiter,
-            false => part.to_owned(),
-        }
-    });
-    words.collect()
-}
-
-/// Splits a URL into its scheme, its credentials and the rest, which starts with `@`.
-fn split_credentials(url: &str) -> Option<(&str, &str, &str)> {
-    let (scheme, rest) = url.split_once("://")?;
-    // In an invalid URL, the password may contain an unescaped delimiter.
-    let searched = match Url::parse(url) {
-        Ok(_) => rest.split(['/', '?', '#']).next()?,
-        Err(_) => rest,
-    };
-    let (credentials, host) = rest.split_at(searched.rfind('@')?);
-    Some((scheme, credentials, host))
 }
 
 /// A scheme, host, port and path below which subscriptions may call any URL.
@@ -191,7 +139,7 @@ impl AllowedPrefix {
 
 impl fmt::Display for AllowedPrefix {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
+        self.0.0.fmt(f)
     }
 }
 
@@ -245,6 +193,9 @@ mod tests {
             assert!(!covers("https://example.com/hooks", url), "{url}");
         }
         assert!(covers("http://example.com", "http://example.com/a%2Fb"));
+        // Nodes of different versions compare a digest of this text.
+        let prefix = AllowedPrefix::parse("http://h/hooks").unwrap();
+        assert_eq!(prefix.to_string(), "http://h/hooks");
     }
 
     #[test]
@@ -277,31 +228,21 @@ mod tests {
         let url = EndpointUrl::parse("http://u:p%40@[::1]:81/a?b#c").unwrap();
         assert_eq!(url.credentials(), Some(("u".to_owned(), "p@".to_owned())));
         assert_eq!(url.request_url(), "http://[::1]:81/a?b");
-        assert_eq!(format!("{url:?}"), "http://u:****@[::1]:81/a?****#****");
+        let path = mask_secrets("/a");
+        assert_eq!(
+            format!("{url:?}"),
+            format!("http://u:****@[::1]:81{path}?****#****")
+        );
     }
 
     #[test]
-    fn tokens_are_masked_wherever_a_url_commonly_has_them() {
-        for (url, masked) in [
-            ("http://h/a", "http://h/a"),
-            ("http://h/a?token=s&b=s", "http://h/a?token=****&b=****"),
-            ("http://h?s&s=&s==", "http://h?****&****&****"),
-            ("http://h/?a=s@s;b=s?s", "http://h/?a=****"),
-            ("http://h/#a=s?b", "http://h/#****"),
-            ("http://s@h/", "http://****@h/"),
-            ("http://s:@h/", "http://****@h/"),
-            ("http://u:s@h/?a=s", "http://u:****@h/?a=****"),
-            ("http://u:s?s@h/", "http://****"),
-            ("http://[/?a=s@s", "http://****"),
-            ("h/hook?a=s", "h/hook?a=****"),
-        ] {
-            assert_eq!(mask_secrets(url), masked);
-            assert_eq!(mask_secrets(masked), masked);
-        }
+    fn a_response_does_not_quote_the_secrets() {
+        let url = EndpointUrl::parse("http://h/a/0123456789abcdef?b=c").unwrap();
+        let response = r"/a/0123456789abcdef?b=c, /a/0123456789abcdef or \/a\/0123456789abcdef";
+        assert_eq!(url.mask_in(response), r"****, **** or \/a\/****");
         assert_eq!(
-            mask_urls("why?\n2 | a=\"http://u:s@h/?b=s\" is `http://h?s`"),
-            "why?\n2 | a=\"http://u:****@h/?b=****\" is `http://h?****`"
+            EndpointUrl::parse("http://h").unwrap().mask_in("a/b"),
+            "a/b"
         );
-        assert_eq!(mask_password("http://u:p@h?a=b"), "http://u:****@h?a=b");
     }
 }

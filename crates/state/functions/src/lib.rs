@@ -19,16 +19,16 @@ pub mod address;
 mod arn;
 mod endpoint;
 mod filter;
+mod mask;
 pub mod records;
 mod service;
 mod settings;
 
 pub use self::activity::{Activity, CallMetrics, CallResult, JobActivity, Subject, has_problem};
 pub use self::arn::{FunctionArn, MappingArn};
-pub use self::endpoint::{
-    AllowedPrefix, EndpointUrl, UrlError, mask_password, mask_secrets, mask_urls,
-};
+pub use self::endpoint::{AllowedPrefix, EndpointUrl, UrlError};
 pub use self::filter::{EventFilter, InvalidPattern};
+pub use self::mask::{MASK, mask_password, mask_query, mask_secrets, mask_urls, stored_url};
 pub use self::service::{Assignment, EndpointError, PushHost, PushService};
 pub use self::settings::{Format, FunctionSettings, PushSettings};
 

@@ -20,6 +20,7 @@ pub(crate) async fn read(
         mappings: arguments.with_mappings,
         // A copied schedule would run at both endpoints.
         schedules: false,
+        skips_denied: false,
     };
     let exported = Box::pin(export(source, options)).await;
     let mut export = exported.map_err(|error| MigrateError::Read(Side::Source, error))?;

@@ -6,7 +6,7 @@ use serde_json::Value;
 use squorum_client::aws::Client;
 use squorum_client::controls::is_ended_pause;
 use squorum_client::progress::Progress;
-use squorum_functions::mask_secrets;
+use squorum_functions::{MASK, mask_secrets};
 use squorum_schedules::DEFAULT_GROUP;
 use squorum_types::controls::{Control, PREFIX};
 
@@ -28,6 +28,8 @@ pub struct ExportOptions {
     pub mappings: bool,
     /// The schedule groups and the recurring schedules.
     pub schedules: bool,
+    /// Whether to leave out, with a warning, the subscriptions that the caller may not read.
+    pub skips_denied: bool,
 }
 
 impl Default for ExportOptions {
@@ -36,6 +38,7 @@ impl Default for ExportOptions {
             topics: true,
             mappings: true,
             schedules: true,
+            skips_denied: false,
         }
     }
 }
@@ -65,7 +68,8 @@ pub async fn export(client: &Client, options: ExportOptions) -> Result<Export, R
     }
     if options.topics {
         for (name, arn) in export.unless_missing("SNS", "topics", topics::arns(client).await)? {
-            if let Some(topic) = found(Box::pin(export.read_topic(client, &name, &arn)).await)? {
+            let topic = Box::pin(export.read_topic(client, &name, &arn, options));
+            if let Some(topic) = found(topic.await)? {
                 export.resources.topics.insert(name, topic);
             }
         }
@@ -129,6 +133,15 @@ fn schedule_problem(settings: &Settings) -> Option<&'static str> {
 }
 
 impl Export {
+    /// Returns `true` if the URL of an exported subscription may contain a secret.
+    pub(crate) fn has_secrets(&self) -> bool {
+        let topics = self.resources.topics.values();
+        let mut urls = topics
+            .flat_map(|it| &it.subscriptions)
+            .map(|it| it.text("url"));
+        urls.any(|url| mask_secrets(url) != url)
+    }
+
     fn unless_missing<T: Default>(
         &mut self,
         api: &str,
@@ -151,6 +164,7 @@ impl Export {
         client: &Client,
         name: &str,
         arn: &str,
+        options: ExportOptions,
     ) -> Result<Topic, RequestFailed> {
         let mut settings = portable(Kind::Topic, arn, &topics::read(client, arn, None).await?);
         if canonical(settings.get("policy")) == canonical(&policy::topic_default(name)) {
@@ -167,9 +181,10 @@ impl Export {
                         it.protocol
                     ),
                 ),
-                _ if it.endpoint.contains(":****@") => (
+                _ if it.endpoint.contains(MASK) => (
                     false,
-                    "was left out, because the endpoint does not reveal its password".to_owned(),
+                    "was left out, because the endpoint does not reveal its password or another secret"
+                        .to_owned(),
                 ),
                 _ if it.arn.is_none() && mask_secrets(&it.endpoint) != it.endpoint => (
                     true,
@@ -190,7 +205,16 @@ impl Export {
             is_kept
         });
         let reads = Vec::from_iter(listed.iter().map(|it| subscriptions::read(client, it)));
-        let read = read_all(reads).await?.into_iter().flatten();
+        let read = match read_all(reads).await {
+            Err(failure) if options.skips_denied && failure.error.is_denied() => {
+                let warning =
+                    format!("the subscriptions of topic {name} were left out, because {failure}");
+                self.warnings.push(warning);
+                Vec::new()
+            }
+            read => read?,
+        };
+        let read = read.into_iter().flatten();
         let mut subscriptions =
             Vec::from_iter(read.map(|it| portable(Kind::Subscription, arn, &it)));
         subscriptions.sort_by_cached_key(|it| subscription_name(name, it));

@@ -44,15 +44,11 @@ pub(crate) struct Target {
     token: Option<String>,
 }
 
+type Arns = (Option<TopicArn>, Option<SubscriptionArn>);
+
 impl Target {
-    pub(super) async fn load(
-        call: &Call<'_>,
-        sns: &Sns,
-        action: Action,
-        request: &Value,
-    ) -> Result<Target, SnsError> {
-        let (topic_arn, subscription_arn) = target_arns(&call.caller, action, request)?;
-        let mut target = Target {
+    fn new(action: Action, (topic_arn, subscription_arn): Arns, request: &Value) -> Target {
+        Target {
             action,
             topic_arn,
             subscription_arn,
@@ -65,7 +61,17 @@ impl Target {
                 .get("Token")
                 .and_then(Value::as_str)
                 .map(str::to_owned),
-        };
+        }
+    }
+
+    pub(super) async fn load(
+        call: &Call<'_>,
+        sns: &Sns,
+        action: Action,
+        request: &Value,
+    ) -> Result<Target, SnsError> {
+        let arns = target_arns(&call.caller, action, request)?;
+        let mut target = Target::new(action, arns, request);
         if let (Action::Publish | Action::PublishBatch, Some(arn)) = (action, &target.topic_arn) {
             target.parsed_topic = sns
                 .catalog
@@ -189,12 +195,22 @@ impl Target {
     }
 }
 
+/// Returns `true` if the caller may call `GetSubscriptionAttributes`, which reveals the whole URL.
+pub(super) fn may_read_attributes(call: &Call<'_>, arn: &str) -> Result<bool, SnsError> {
+    if !call.requester().is_enforced() {
+        return Ok(true);
+    }
+    let (action, arn) = (
+        Action::GetSubscriptionAttributes,
+        SubscriptionArn::parse(arn),
+    );
+    let topic_arn = arn.as_ref().map(|it| it.topic.clone());
+    let target = Target::new(action, (topic_arn, arn), &Value::Null).reload(call.backend)?;
+    Ok(call.allows(action.qualified(), &target.describe(call))?)
+}
+
 /// Returns the ARNs of the topic and subscription that a request refers to.
-fn target_arns(
-    caller: &Caller,
-    action: Action,
-    request: &Value,
-) -> Result<(Option<TopicArn>, Option<SubscriptionArn>), SnsError> {
+fn target_arns(caller: &Caller, action: Action, request: &Value) -> Result<Arns, SnsError> {
     let text = |name| request.get(name).and_then(Value::as_str);
     let subscription = match (action, action.scope()) {
         (_, Scope::Account) => return Ok((None, None)),

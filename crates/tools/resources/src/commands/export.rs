@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
-use squorum_client::output::complain;
+use squorum_client::output::{complain, make_private};
 use squorum_client::signals::exit_with_advice;
 use squorum_types::printable;
 
@@ -52,6 +52,7 @@ pub(super) async fn run(arguments: Arguments) -> ExitCode {
         topics: !arguments.no_topics,
         mappings: !arguments.no_mappings,
         schedules: !arguments.no_schedules,
+        skips_denied: true,
     };
     let exported = match Box::pin(export(&client, options)).await {
         Ok(exported) => exported,
@@ -67,6 +68,11 @@ pub(super) async fn run(arguments: Arguments) -> ExitCode {
             return fail(format!("{failure}{hint}"));
         }
     };
+    if exported.has_secrets()
+        && let Err(error) = make_private()
+    {
+        return fail(error);
+    }
     for warning in &exported.warnings {
         complain(format!("squorum: warning: {}", printable::line(warning)));
     }

@@ -172,7 +172,7 @@ pub(crate) const RETENTION: &str = "message-retention-period";
 pub(crate) const ENDPOINT_KEYS: [&str; 3] = ["queue", "url", "function"];
 
 /// Returns the name of a subscription, such as `events -> orders`. Subscriptions whose URLs differ only
-/// in their secrets have the same name.
+/// in their password or query have the same name.
 pub(crate) fn subscription_name(topic: &str, settings: &Settings) -> String {
     match (settings.text("queue"), settings.text("function")) {
         ("", "") => format!("{topic} -> {}", mask_secrets(settings.text("url"))),

@@ -2,7 +2,7 @@
 
 use squorum_aws::documents::CHECK_ENDPOINT_FIRST;
 use squorum_client::aws::Client;
-use squorum_functions::{mask_password, mask_secrets};
+use squorum_functions::{mask_password, mask_query, mask_secrets};
 
 use super::topics::Query;
 use super::{Existing, RequestFailed, attributes, found};
@@ -29,15 +29,17 @@ impl Listed {
         }
     }
 
-    /// Returns `true` if this is the declared URL, or one that differs only in its secrets.
+    /// Returns `true` if this is the declared URL, or one that differs only in its password or query.
     pub(crate) fn resembles(&self, declared: &Settings) -> bool {
-        mask_secrets(declared.text("url")) == mask_secrets(&self.endpoint)
+        mask_query(declared.text("url")) == mask_query(&self.endpoint)
     }
 
-    /// Returns `true` if this is the declared endpoint, apart from its password.
+    /// Returns `true` if this is the declared endpoint, apart from what the list masks. That is the
+    /// password, or every secret if the caller may not read the subscription's attributes.
     pub(crate) fn matches(&self, declared: &Settings) -> bool {
-        self.key()
-            .is_some_and(|key| mask_password(declared.text(key)) == mask_password(&self.endpoint))
+        self.key().map(|key| declared.text(key)).is_some_and(|it| {
+            mask_password(it) == mask_password(&self.endpoint) || mask_secrets(it) == self.endpoint
+        })
     }
 }
 

@@ -5,7 +5,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use prost::Message;
 use serde::Deserialize;
-use squorum_functions::mask_password;
+use squorum_functions::{mask_password, mask_secrets};
 use squorum_proto::topic::{Subscription, Topic};
 use squorum_records::RecordKey;
 use squorum_records::TypedRecords;
@@ -14,6 +14,7 @@ use squorum_topics::{TopicArn, records};
 use super::ActionResult;
 use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
+use crate::sns::target::may_read_attributes;
 use crate::sns::xml::{Element, list, text};
 
 const PAGE_LENGTH: usize = 100;
@@ -122,9 +123,10 @@ fn render(
         } else {
             &it.arn
         };
-        let endpoint = match records::is_http(it) {
-            true => mask_password(&records::endpoint_of(context.service, it)?),
-            false => it.endpoint.clone(),
+        let endpoint = if records::is_http(it) && may_read_attributes(context.call, &it.arn)? {
+            mask_password(&records::endpoint_of(context.service, it)?)
+        } else {
+            mask_secrets(&it.endpoint)
         };
         Ok(vec![
             text("Owner", &it.owner),

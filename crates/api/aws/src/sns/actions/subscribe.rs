@@ -1,14 +1,13 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use squorum_functions::{mask_password, mask_secrets};
+use squorum_functions::{mask_password, mask_query, mask_secrets, stored_url};
 use squorum_proto::push::{EndpointSecret, PushSubscription};
 use squorum_proto::topic::Subscription;
 use squorum_records::Change;
 use squorum_records::TypedRecords;
 use squorum_topics::notification::ConfirmationKind;
 use squorum_topics::{SubscriptionArn, delivery_queue, records};
-use squorum_types::Feature;
 use squorum_types::service::Authorized;
 
 use super::destinations::authorize_redrive;
@@ -84,7 +83,7 @@ fn plan(
     }
     let (mut change, others) = without_expired(context, &topic)?;
     // The stored form depends on the feature level at which the subscription was written.
-    let masked = [mask_password, mask_secrets].map(|mask| mask(&request.endpoint));
+    let masked = [mask_password, mask_query, mask_secrets].map(|mask| mask(&request.endpoint));
     let mut existing = None;
     for other in others
         .iter()
@@ -162,10 +161,7 @@ fn requested_subscription(
     let before = existing.cloned().unwrap_or_else(|| Subscription {
         arn: format!("{}:{}", topic.arn, context.new_id()),
         protocol: endpoint.protocol().into(),
-        endpoint: match Feature::SecretQueries.is_enabled_at(level) {
-            true => mask_secrets(&request.endpoint),
-            false => mask_password(&request.endpoint),
-        },
+        endpoint: stored_url(&request.endpoint, level),
         owner: context.caller.account.to_string(),
         principal: context.caller.principal.clone(),
         ..Subscription::default()
