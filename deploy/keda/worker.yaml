@@ -1,5 +1,5 @@
 # Scales the Deployment `worker` by the length of the queue `orders`, with KEDA's SQS scaler.
-# See docs/deploy/kubernetes-options.md.
+# docs/deploy/kubernetes-options.md shows how to create the Secret squorum-keda.
 apiVersion: keda.sh/v1alpha1
 kind: TriggerAuthentication
 metadata:

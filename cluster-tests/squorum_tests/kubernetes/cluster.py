@@ -22,8 +22,10 @@ ZONES = {1: "zone-a", 2: "zone-b", 3: "zone-c"}
 class Kubernetes:
     """A context manager that leaves only logs and configuration files in `directory`."""
 
-    def __init__(self, directory: Path):
+    def __init__(self, directory: Path, binaries: dict[str, Path] | None = None):
+        """The workers also get an image of each of `binaries`, under its tag."""
         self.directory = directory
+        self._binaries = binaries or {}
         self._cleanup = contextlib.ExitStack()
         self._processes: dict[str, subprocess.Popen] = {}
 
@@ -110,7 +112,7 @@ class Kubernetes:
 
     def _start_workers(self) -> None:
         self._remove_later(self.directory / "images")
-        images.build(self.directory / "images")
+        images.build(self.directory / "images", self._binaries)
         objects = [worker.STORAGE_CLASS]
         for machine, zone in ZONES.items():
             name = f"worker-{machine}"

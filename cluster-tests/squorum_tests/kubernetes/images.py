@@ -16,19 +16,26 @@ TAGS = ["squorum:latest", "squorum:next"]
 PAUSE = "#include <unistd.h>\nint main(void) { for (;;) pause(); }\n"
 
 
-def build(directory: Path) -> None:
+def build(directory: Path, others: dict[str, Path]) -> None:
+    """Builds the binary under test as `TAGS`, and each of `others` under its tag."""
     directory.mkdir()
-    variable = f"SQUORUM_BINARY={binary('squorum', 'SQUORUM_BINARY')}"
-    script = ROOT / "scripts/package/image.py"
-    image = Path(
-        run(directory, "env", variable, sys.executable, script, directory, TAGS[0]).strip()
-    )
+    for tag, program in others.items():
+        build_squorum(directory, program, [tag])
+    architecture = build_squorum(directory, binary("squorum", "SQUORUM_BINARY"), TAGS)
+    build_pause(directory, architecture)
+
+
+def build_squorum(directory: Path, program: str | Path, tags: list[str]) -> str:
+    """Returns the image's architecture."""
+    script = (sys.executable, ROOT / "scripts/package/image.py", directory, tags[0])
+    image = Path(run(directory, "env", f"SQUORUM_BINARY={program}", *script).strip())
     with tarfile.open(image) as packed:
         files = {it.name: packed.extractfile(it).read() for it in packed if it.isfile()}
+    image.unlink()
     (manifest,) = json.loads(files["manifest.json"])
-    files["manifest.json"] = json.dumps([{**manifest, "RepoTags": TAGS}]).encode()
-    image.write_bytes(archive(files))
-    build_pause(directory, json.loads(files[manifest["Config"]])["architecture"])
+    files["manifest.json"] = json.dumps([{**manifest, "RepoTags": tags}]).encode()
+    (directory / f"{tags[0].replace(':', '-')}.tar").write_bytes(archive(files))
+    return json.loads(files[manifest["Config"]])["architecture"]
 
 
 def build_pause(directory: Path, architecture: str) -> None:

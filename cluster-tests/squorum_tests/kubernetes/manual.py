@@ -16,8 +16,9 @@ VALUES = {
 VALUE_SETS = {
     "defaults": [],
     **{name: [name] for name in VALUES},
-    # A backup has only one target.
-    "together": [name for name in VALUES if name != "backup-volume.yaml"],
+    "backup-key.yaml": ["backup-s3.yaml", "backup-key.yaml"],
+    # A backup has only one target, and several options need a root key.
+    "together": [name for name in VALUES if name not in ("backup-volume.yaml", "open.yaml")],
 }
 
 

@@ -1,6 +1,9 @@
 """The release `squorum` in the default namespace, as the manual installs it."""
 
+import base64
+import configparser
 import json
+from collections.abc import Callable
 from pathlib import Path
 
 from squorum_tests.kubernetes import manual
@@ -8,6 +11,8 @@ from squorum_tests.kubernetes.cluster import Kubernetes
 from squorum_tests.kubernetes.programs import eventually
 from squorum_tests.nodes.node import binary
 from squorum_tests.repository import ROOT
+from squorum_tests.sqs import client
+from squorum_tests.sqs.access_keys import AccessKey
 
 WAIT = ("--wait", "--timeout=10m")
 
@@ -49,6 +54,34 @@ class Release:
     def endpoint(self) -> str:
         return f"http://{self.get('service squorum')['spec']['clusterIP']}:9324"
 
+    def secrets(self) -> dict[str, dict]:
+        """Returns the Secrets other than Helm's own. Any change shows in their resource versions."""
+        secrets = self.get("secrets --field-selector type=Opaque")["items"]
+        return {it["metadata"]["name"]: it for it in secrets}
+
+    def secret(self, name: str) -> dict[str, str]:
+        data = self.get(f"secret {name}")["data"]
+        return {key: base64.b64decode(value).decode() for key, value in data.items()}
+
+    def root_key(self) -> AccessKey:
+        file = configparser.ConfigParser()
+        file.read_string(self.secret("squorum-root")["credentials"])
+        profile = file["default"]
+        return AccessKey(profile["aws_access_key_id"], profile["aws_secret_access_key"])
+
+    def connector(self) -> Callable:
+        """Returns a function like `client.sqs_of_users`, whose clients have the root key."""
+        key = self.root_key()
+        return lambda endpoint: client.make(endpoint, None, key)
+
+    def as_root(self, script: str) -> str:
+        """Runs commands on this machine with the root key, which they get as in the manual."""
+        admin = self.get("service squorum-admin")["spec"]["clusterIP"]
+        urls = f"export AWS_ENDPOINT_URL={self.endpoint()} SQUORUM_ADMIN=http://{admin}:9325"
+        # kube-proxy learns of a ready pod a moment after Helm does.
+        eventually(lambda: self.shell(f"{urls}; squorum health"), "the Services")
+        return self.shell(f"{manual.block('sh', 'get secret squorum-root')}\n{urls}\n{script}")
+
     def volume(self, pod: str) -> Path:
         name = self.get(f"pvc data-{pod}")["spec"]["volumeName"]
         return Path(self.get(f"pv {name}")["spec"]["local"]["path"])
@@ -80,7 +113,7 @@ class Release:
 
     def delete(self) -> None:
         self.shell(
-            "helm uninstall squorum --ignore-not-found --wait\n"
+            "helm uninstall squorum --ignore-not-found\n"
             "kubectl delete jobs,pods,pvc,secrets,events --all --grace-period 1\n"
             "kubectl uncordon --selector kubernetes.io/hostname"
         )

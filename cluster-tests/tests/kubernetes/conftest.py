@@ -3,13 +3,15 @@ import pytest
 from squorum_tests.kubernetes import programs
 from squorum_tests.kubernetes.cluster import Kubernetes
 from squorum_tests.kubernetes.release import Release
+from squorum_tests.nodes.released import RELEASES
 
 
 @pytest.fixture(scope="session")
 def kubernetes(tmp_path_factory):
     if reason := programs.why_no_cluster():
         pytest.skip(reason)
-    with Kubernetes(tmp_path_factory.mktemp("kubernetes")) as cluster:
+    previous = {f"squorum:{RELEASES[-1]}": RELEASES[-1].binary()}
+    with Kubernetes(tmp_path_factory.mktemp("kubernetes"), previous) as cluster:
         yield cluster
 
 

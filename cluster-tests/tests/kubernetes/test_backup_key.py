@@ -4,13 +4,19 @@ import subprocess
 
 from squorum_tests.backup.contents import new_queue
 from squorum_tests.kubernetes import manual
+from squorum_tests.nodes import keys
 from squorum_tests.nodes.commands import environment_of_user, run_as_user
 from squorum_tests.nodes.node import Node, binary
 from squorum_tests.sqs.access_keys import ROOT
 
 
+def with_a_master_key(node: Node) -> None:
+    node.found_closed()
+    keys.use_master_keys(node, "first")
+
+
 def test_the_documented_key_can_only_take_backups(start_node, tmp_path):
-    node = start_node(Node.found_closed)
+    node = start_node(with_a_master_key)
     new_queue(node, "jobs").send("saved")
     urls = {
         "AWS_ENDPOINT_URL": node.endpoint,

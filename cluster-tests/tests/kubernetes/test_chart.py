@@ -18,6 +18,7 @@ CUSTOM_KINDS = {
     "ScaledObject": "keda.sh/v1alpha1",
     "TriggerAuthentication": "keda.sh/v1alpha1",
 }
+OPEN = "authentication.allowUnauthenticated=true"
 DRY_RUN = ("kubectl", "create", "--dry-run=server", "--validate=strict", "--warnings-as-errors")
 
 
@@ -54,9 +55,13 @@ def test_documented_values_pass_lint(tmp_path, name):
             "jobs.backup.serviceAccountName=a,jobs.backup.serviceAccountAnnotations.a=b",
             "set either",
         ),
-        ("backup.secretName=a", "backup.secretName requires authentication.secretName"),
+        ("backup.s3.url=s3://backups", "set backup.enabled=true"),
+        ("backup.claimName=a", "set backup.enabled=true"),
+        (f"{OPEN},backup.secretName=a", "backup.secretName requires a root key"),
+        ("backup.secretName=squorum-root", "holds the root key"),
         ("backup.secretName=a,authentication.secretName=a", "holds the root key"),
-        ("authentication.serviceAccounts.enabled=true", "requires authentication.secretName"),
+        (f"{OPEN},authentication.serviceAccounts.enabled=true", "requires a root key"),
+        ("podMonitor.enabled=true", "podMonitor.secretName"),
         ("podMonitor.enabled=true,authentication.secretName=a", "podMonitor.secretName"),
     ],
 )
@@ -103,28 +108,12 @@ def test_the_nodes_get_the_maximum_round_trip(tmp_path):
     assert "ROUND_TRIP" not in render(tmp_path, only, "--set=maxRoundTripMs=null")
 
 
-@pytest.mark.parametrize(
-    ("values", "warns"),
-    [
-        ("authentication.secretName=root", True),
-        ("authentication.secretName=", False),
-        ("tls.secretName=tls", False),
-        ("tls.issuerRef.name=ca", False),
-        ("tls.secretName=tls,tls.required=false", False),
-        ("tls.required=true,tls.dnsNames={a.example.com}", True),
-        ("networkPolicy.enabled=true", False),
-        ('config=cluster-tls-directory = "/tls"', False),
-        ('config=# cluster-tls-directory = "/tls"', True),
-        ('config=tls-certificate = "/tls/node.pem"', True),
-        ("extraEnv[0].name=SQUORUM_CLUSTER_TLS_DIRECTORY,extraEnv[0].value=/tls", False),
-        ("extraEnv[0].name=SQUORUM_TLS_CERTIFICATE,extraEnv[0].value=/tls/node.pem", True),
-    ],
-)
-def test_the_notes_warn_if_the_peer_port_bypasses_authentication(tmp_path, values, warns):
-    flags = ("--dry-run=client", "--set=authentication.secretName=root", f"--set={values}")
+@pytest.mark.parametrize("is_open", [False, True])
+def test_the_notes_name_the_root_key_or_say_that_the_cluster_is_open(tmp_path, is_open):
+    flags = ["--dry-run=client", *([f"--set={OPEN}"] if is_open else [])]
     output = programs.run(tmp_path, "helm", "install", "squorum", CHART, *flags)
     _manifest, notes = output.split("\nNOTES:\n")
-    assert ("impersonate a member" in notes) == warns
+    assert ("delete all messages" in notes, "squorum-root" in notes) == (is_open, not is_open)
 
 
 def test_the_backup_key_replaces_the_root_key_only_in_the_backup_job(tmp_path):

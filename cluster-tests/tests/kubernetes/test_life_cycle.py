@@ -6,7 +6,6 @@ import pytest
 
 from squorum_tests.kubernetes import manual
 from squorum_tests.kubernetes.cluster import ZONES
-from squorum_tests.sqs import client
 from squorum_tests.workloads.profile import Profile
 from squorum_tests.workloads.workload import judge, running
 
@@ -53,13 +52,13 @@ def grow_on_the_retained_volumes(release):
 def test_no_message_is_lost_and_no_call_fails(release):
     release.follow("helm install")
     assert release.settle(3)["placement"]["replication_factor"] == 3
-    assert release.follow("queue create jobs").startswith("HEALTHY: 3 of 3")
-    sqs = client.sqs_of_users(release.endpoint())
+    assert release.follow("squorum status").startswith("HEALTHY: 3 of 3")
+    sqs = release.connector()(release.endpoint())
     backlog = sqs.create_queue(QueueName="backlog")["QueueUrl"]
     for body in BACKLOG:
         sqs.send_message(QueueUrl=backlog, MessageBody=body)
 
-    with running(release.endpoint(), PROFILES, 1, client.sqs_of_users) as workloads:
+    with running(release.endpoint(), PROFILES, 1, release.connector()) as workloads:
         for step in (
             delete_the_leader,
             upgrade_the_image,
@@ -89,5 +88,5 @@ def test_the_chaos_plan_passes(release):
         address = release.get(f"service {service}")["spec"]["clusterIP"]
         command = command.replace(f"{service}.default.svc", address)
     assert ".svc" not in command
-    print(release.shell(command))
+    print(release.as_root(command))
     assert "delete all pods" in (release.directory / "chaos-report.html").read_text()

@@ -5,7 +5,6 @@ import time
 
 import pytest
 
-from squorum_tests.sqs import client
 from squorum_tests.workloads import continuity
 from squorum_tests.workloads.profile import Profile
 from squorum_tests.workloads.workload import judge, running
@@ -43,7 +42,7 @@ def test_the_other_pods_keep_serving_while_a_machine_is_down(release):
     # The clients bypass the Service, which keeps the lost pod until Kubernetes notices the failure.
     endpoints = [f"http://{pods[name]['status']['podIP']}:9324" for name in others]
 
-    with running(endpoints, PROFILES, 1, client.sqs_of_users) as workloads:
+    with running(endpoints, PROFILES, 1, release.connector()) as workloads:
         for workload in workloads:
             workload.wait_for_sends(100)
         started = time.monotonic()

@@ -28,10 +28,10 @@ def options(name: str) -> dict:
     }
 
 
-@pytest.mark.parametrize("section", ["resize", "apply", "backup"])
+@pytest.mark.parametrize("section", ["secrets", "resize", "apply", "backup"])
 def test_each_job_gets_the_shared_options_and_its_own(tmp_path, section):
     objects = render(tmp_path, *ALL_JOBS, jobs={**options("shared"), section: options("own")})
-    assert jobs(objects).keys() == {"resize", "apply", "backup", "restore"}
+    assert jobs(objects).keys() == {"secrets", "resize", "apply", "backup", "restore"}
     for name, job in jobs(objects).items():
         is_selected = name.replace("restore", "backup") == section
         names = ["shared", "own"] if is_selected else ["shared"]
@@ -63,7 +63,7 @@ def test_an_existing_service_account_can_read_the_stateful_set(tmp_path):
     assert [it for it in objects if it.startswith("ServiceAccount/")] == ["ServiceAccount/squorum"]
     assert [it["name"] for it in objects["RoleBinding/squorum-resize"]["subjects"]] == ["mine"]
     for name, job in jobs(objects).items():
-        assert pod(job)["automountServiceAccountToken"] == (name == "resize")
+        assert pod(job)["automountServiceAccountToken"] == (name in ("secrets", "resize"))
 
 
 def test_only_the_apply_job_joins_a_strict_mesh(tmp_path):
@@ -80,6 +80,7 @@ def test_only_backups_and_restores_get_the_role(tmp_path):
     account = objects["ServiceAccount/squorum-backup"]
     assert "eks.amazonaws.com/role-arn" in account["metadata"]["annotations"]
     assert {name: pod(job).get("serviceAccountName") for name, job in jobs(objects).items()} == {
+        "secrets": "squorum-secrets",
         "resize": "squorum-resize",
         "apply": None,
         "backup": "squorum-backup",
@@ -120,7 +121,7 @@ def references(value) -> dict[str, bool]:
     return found
 
 
-def test_only_the_resize_hook_starts_without_its_secrets(tmp_path):
+def test_only_the_early_hooks_start_without_their_secrets(tmp_path):
     def variable(name: str, kind: str, **more) -> dict:
         return {"name": name, "valueFrom": {kind: {"name": name, "key": "key", **more}}}
 
@@ -140,15 +141,20 @@ def test_only_the_resize_hook_starts_without_its_secrets(tmp_path):
         **dict.fromkeys(("squorum-root", "squorum-tls", "kms", "proxy", "token", "ca"), True),
         **dict.fromkeys(("needed", "squorum-resize"), False),
     }
+    assert references(others.pop("secrets")) == {
+        **dict.fromkeys(("squorum-tls", "proxy", "token", "ca"), True),
+        "needed": False,
+    }
     assert not any(references([others, objects[NODES]]).values())
 
 
-def test_argo_cd_runs_the_resize_hook_in_the_wave_before_the_nodes(tmp_path):
+def test_argo_cd_runs_the_early_hooks_in_the_wave_before_the_nodes(tmp_path):
     for name, found in render(tmp_path, *ALL_JOBS).items():
         annotations = found["metadata"].get("annotations", {})
         step = [annotations.get(f"argocd.argoproj.io/{key}") for key in ("hook", "sync-wave")]
-        steps = {"squorum-resize": ["Sync", "-1"], "squorum-apply": ["PostSync", None]}
-        assert step == steps.get(found["metadata"]["name"], [None, None]), name
+        early = dict.fromkeys(("squorum-secrets", "squorum-resize"), ("Sync", "-1"))
+        steps = {**early, "squorum-apply": ("PostSync", None)}
+        assert tuple(step) == steps.get(found["metadata"]["name"], (None, None)), name
 
 
 def test_openshift_can_assign_the_ids_of_every_pod(tmp_path):

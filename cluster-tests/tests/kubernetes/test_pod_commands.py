@@ -14,6 +14,7 @@ from squorum_tests.kubernetes.manifests import containers, jobs, render, variabl
 from squorum_tests.machines import network
 from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.nodes.node import Node, binary
+from squorum_tests.sqs import access_keys
 from squorum_tests.sqs.access_keys import ROOT
 
 MISSING = programs.why_missing("helm")
@@ -81,7 +82,7 @@ def test_a_backup_uses_the_identity_of_its_pod_only_for_s3(aws, start_node, tmp_
     objects = render(
         tmp_path,
         "backup-role.yaml",
-        authentication={"secretName": "root" if is_secured else ""},
+        authentication={"allowUnauthenticated": not is_secured},
         backup={"s3": {"endpoint": url}},
     )
     rendered = variables(containers(jobs(objects)["backup"])[0])
@@ -134,6 +135,9 @@ def test_a_node_listens_on_the_address_families_of_its_pod(tmp_path, pod_ips):
         "SQUORUM_DATA_DIR": str(tmp_path / "data"),
         "SQUORUM_ADVERTISE": address,
     }
+    environment["SQUORUM_CLUSTER_SECRET_FILE"] = str(tmp_path / "cluster-secret")
+    assert run_as_user(tmp_path, "cluster-secret", "cluster-secret").returncode == 0
+    environment |= access_keys.root_credentials(tmp_path)
     own_ip = "::1" if ":" in pod_ips else "127.0.0.1"
     (tmp_path / "hosts").write_text(f"127.0.0.1 localhost\n{own_ip} {address.partition(':')[0]}\n")
     setup = 'ip link set lo up && mount --bind hosts /etc/hosts && exec "$@"'

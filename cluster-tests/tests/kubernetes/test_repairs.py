@@ -7,7 +7,6 @@ import time
 import pytest
 
 from squorum_tests.kubernetes.programs import CommandError, eventually
-from squorum_tests.sqs import client
 
 pytestmark = [pytest.mark.long("runs the chart on Kubernetes"), pytest.mark.timeout(1200)]
 
@@ -15,8 +14,7 @@ pytestmark = [pytest.mark.long("runs the chart on Kubernetes"), pytest.mark.time
 @pytest.fixture(autouse=True)
 def a_message_survives(release):
     release.install()
-    release.squorum("queue create jobs")
-    release.squorum("queue send jobs precious")
+    release.as_root("squorum queue create jobs; squorum queue send jobs precious")
     yield
     assert "precious" in release.squorum("queue peek jobs")
 
@@ -80,7 +78,7 @@ def test_a_second_pod_does_not_stop_while_the_first_is_down(release):
     # A pod that is not needed stops after five seconds.
     time.sleep(20)
     assert release.pods()["squorum-2"]["metadata"]["uid"] == pod["metadata"]["uid"]
-    release.squorum("queue send jobs available")
+    release.as_root("squorum queue send jobs available")
     release.shell(start_again)
     eventually(
         lambda: release.get("pod squorum-2")["metadata"]["uid"] != pod["metadata"]["uid"],
@@ -99,7 +97,7 @@ def test_a_pod_is_ready_only_when_it_has_caught_up(release):
     """The pod needs a slow snapshot, during which /health/ready already succeeds."""
     release.upgrade("--set=config=log-retention-mib=1\ncheckpoint-mib=4\nsnapshot-mib-per-second=1")
     start_again = take_down(release, "squorum-2")
-    sqs = client.sqs_of_users(release.endpoint())
+    sqs = release.connector()(release.endpoint())
     queue = sqs.create_queue(QueueName="large")["QueueUrl"]
     for _ in range(80):
         sqs.send_message(QueueUrl=queue, MessageBody=secrets.token_urlsafe(750_000))
@@ -132,11 +130,3 @@ def test_an_invalid_setting_can_be_rolled_back(release):
     eventually(lambda: "/mistake" in release.shell("kubectl logs squorum-2"), "the error")
     release.shell("helm rollback squorum --wait")
     release.settle(3)
-
-
-def test_a_new_installation_continues_with_the_volumes(release):
-    cluster = release.settle(3)["cluster_id"]
-    release.shell("helm uninstall squorum --wait")
-    eventually(lambda: not release.pods(), "the pods to stop")
-    release.install()
-    assert release.settle(3)["cluster_id"] == cluster

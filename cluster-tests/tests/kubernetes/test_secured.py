@@ -14,7 +14,8 @@ BODY = "a-confidential-message"
 def as_root(release, arguments: str, port: int = 9325) -> str:
     """Runs a command on this machine, through a forwarded port as in the manual."""
     return release.shell(f"""
-        {manual.block("sh", "export AWS_SHARED_CREDENTIALS_FILE")}
+        {manual.block("sh", "get secret squorum-root")}
+        {manual.block("sh", "export AWS_CA_BUNDLE")}
         coproc {{ exec kubectl port-forward squorum-0 :{port}; }}
         trap "kill $! || true" EXIT
         read -r _ _ address _ <&"$COPROC"
@@ -42,7 +43,7 @@ def assert_secured(release) -> None:
 
 
 def test_a_secured_cluster_is_resized_backed_up_and_restored(release):
-    for secret in ("squorum-root", "squorum-master-keys", "squorum-tls"):
+    for secret in ("squorum-master-keys", "squorum-tls"):
         release.follow(f"secret generic {secret}")
     release.apply(manual.block("yaml", "kind: PersistentVolumeClaim"))
     release.install(*VALUES)
@@ -68,12 +69,12 @@ def test_a_secured_cluster_is_resized_backed_up_and_restored(release):
 
 
 def test_an_existing_cluster_is_secured(release):
-    release.install("queues.yaml")
-    release.squorum("secure --prepare > credentials")
-    release.shell("kubectl create secret generic squorum-root --from-file credentials")
+    release.install("open.yaml", "queues.yaml")
+    assert release.secrets().keys() == {"squorum-cluster-secret"}
+    release.follow("secret generic squorum-root")
+    release.settle(3)
     for secret in ("squorum-master-keys", "squorum-tls"):
         release.follow(f"secret generic {secret}")
     release.upgrade(*manual.values(release.directory, "secure.yaml"))
-    release.squorum("secure")
     release.settle(3)
     assert_secured(release)

@@ -34,7 +34,6 @@ def run_application(release, pod: dict, token_file: Path) -> str:
 
 
 def test_only_a_valid_token_gets_a_session(release, kubernetes, early_token):
-    release.follow("secret generic squorum-root")
     release.install("service-accounts.yaml")
     release.shell("kubectl label namespace default pod-security.kubernetes.io/enforce-")
     manifest = manual.block("yaml", "serviceAccountToken")

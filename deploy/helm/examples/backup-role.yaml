@@ -1,6 +1,6 @@
 # Backups to S3 without a stored key. Without backup.s3.secretName, the backup and restore Jobs get
 # their credentials for S3 from the standard AWS credential chain. They still use the root key or the
-# backup key for the cluster. With authentication, the image must be version 0.4.0 or later.
+# backup key for the cluster.
 #
 # These values use IAM roles for service accounts (IRSA) on Amazon EKS. They create the service account
 # squorum-backup, and the role must trust system:serviceaccount:default:squorum-backup. On other

@@ -67,17 +67,26 @@ terminationGracePeriodSeconds: 120
 # To follow the progress, run `kubectl logs --follow job/NAME-resize`.
 drainTimeoutSeconds: 3600
 
-# Authentication does not cover the peer port, so also set `tls` or `networkPolicy`. The chart
-# prints a warning unless you do, or set cluster-tls-directory in `config` or `extraEnv`.
+# The Job NAME-secrets creates the Secrets of the next two sections, unless you name your own. It never
+# changes an existing Secret, and uninstalling the chart keeps them.
 authentication:
-  # A Secret whose key `credentials` holds a root access key as the profile [default]. New pods and the
-  # Jobs sign their requests with this key, so update the Secret when you rotate it.
-  # `kubectl exec NAME-0 -- squorum status` needs no key, because it uses the node's owner token.
+  # A Secret whose key `credentials` holds a root access key as the profile [default]. The default is
+  # NAME-root. New pods and the Jobs sign their requests with this key, so update the Secret when you
+  # rotate it. `kubectl exec NAME-0 -- squorum status` needs no key, because it uses the node's owner token.
   secretName: ""
+  # Lets the nodes serve a cluster that does not require authentication, and omits the default root key.
+  # This does not disable authentication in a cluster that has it.
+  allowUnauthenticated: false
   # Lets pods exchange their service account tokens for sessions.
   serviceAccounts:
     enabled: false
     audiences: [squorum]
+
+clusterSecret:
+  # A Secret whose key `cluster-secret` holds a file from `squorum cluster-secret`, which encrypts and
+  # authenticates the traffic between nodes. The default is NAME-cluster-secret. The nodes reload it when
+  # it changes.
+  secretName: ""
 
 # TLS for clients and between nodes. Either of the first two values turns it on.
 tls:
@@ -120,13 +129,14 @@ backup:
   existing: false
   # If several clusters have backups in the target, the ID of the one to restore, in quotes.
   restoreCluster: ""
-  # With authentication, a Secret whose key `credentials` holds, as the profile [default], an access
-  # key that has the permission squorum:Backup. If this is empty, backups use the root key. A restore
+  # A Secret whose key `credentials` holds, as the profile [default], an access key that has the
+  # permission squorum:Backup and, without a master key, squorum:BackupSecrets.
+  # If this is empty, backups use the root key. A restore
   # always uses the root key. In a new cluster, backups fail until a restore brings back the key's user,
   # or you create the user and the Secret again.
   # If this is set, the backup pods do not get the root key.
   secretName: ""
-  # The target is either an existing PersistentVolumeClaim or S3.
+  # The target is either an existing PersistentVolumeClaim or S3. Setting one requires `enabled`.
   claimName: ""
   s3:
     # s3://BUCKET/PREFIX
@@ -151,8 +161,8 @@ podMonitor:
   enabled: false
   labels: {}
   interval: 15s
-  # With authentication, a Secret whose keys `username` and `password` hold an access key that has
-  # the permission squorum:GetMetrics.
+  # A Secret whose keys `username` and `password` hold an access key that has the permission
+  # squorum:GetMetrics. It is required unless the release has no root key.
   secretName: ""
 # The alerts assume that Prometheus scrapes only one Squorum cluster.
 alertRules:
@@ -192,6 +202,7 @@ affinity: {}
 podLabels: {}
 podAnnotations: {}
 serviceAccountAnnotations: {}
+# A node does not start if the name of a SQUORUM_ variable is misspelled.
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
@@ -203,18 +214,19 @@ jobs:
   annotations: {}
   podLabels: {}
   podAnnotations: {}
-  # An existing service account. The chart lets it read the StatefulSet while the resize Job runs.
-  # Only that Job mounts its API token.
+  # An existing service account. While the secrets and resize Jobs run, the chart lets it read the
+  # StatefulSet and create Secrets. Only those Jobs mount its API token.
   serviceAccountName: ""
   # Every container gets the variables and the mounts. A variable replaces the chart's variable of the
   # same name. The volume names `files`, `backups` and `proposed` are taken, and so is the path
-  # /etc/squorum. The resize Job runs before an upgrade creates anything, so its Secrets and ConfigMaps
-  # are optional unless you set `optional: false` on them.
+  # /etc/squorum. The secrets and resize Jobs run before Helm creates anything, so their Secrets and
+  # ConfigMaps are optional unless you set `optional: false` on them.
   extraEnv: []
   extraVolumes: []
   extraVolumeMounts: []
   # Each of these sections takes the same keys for one Job. Its lists are appended to those above, and
   # its other values take precedence.
+  secrets: {}
   resize: {}
   apply: {}
   # This section also applies to the restore Job.

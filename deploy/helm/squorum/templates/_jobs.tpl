@@ -1,6 +1,6 @@
 {{/*
 The parts that all Jobs share. Most take a list of the chart's context and the Job's section of `jobs`,
-which is "resize", "apply" or "backup".
+which is "secrets", "resize", "apply" or "backup".
 */}}
 
 {{/* The values in `jobs`, combined with those in the Job's section. */}}
@@ -65,7 +65,8 @@ the Job. Its containers have only `name`, `args`, `env` and `volumeMounts`.
   {{- $_ := set . "resources" $context.Values.jobResources }}
   {{- $_ := merge . (include "squorum.container" $context | fromYaml) }}
 {{- end }}
-{{- if eq (index . 1) "resize" }}
+{{- $isEarlyHook := has (index . 1) (list "secrets" "resize") }}
+{{- if $isEarlyHook }}
 {{- include "squorum.makeSourcesOptional" (list $spec.volumes $containers) }}
 {{- end }}
 {{- /* The Services and the disruption budget select the nodes by their component label. */ -}}
@@ -76,7 +77,7 @@ metadata:
   {{- end }}
 spec:
   {{- include "squorum.pod" $context | nindent 2 }}
-  automountServiceAccountToken: {{ eq (index . 1) "resize" }}
+  automountServiceAccountToken: {{ $isEarlyHook }}
   restartPolicy: Never
   {{- toYaml $spec | nindent 2 }}
 {{- end }}
@@ -112,8 +113,9 @@ This changes its argument, which is a list of the volumes and the containers.
 {{- end }}
 
 {{/*
-A Job's files, which include neither the TLS key nor the master key. Further sources can follow.
-The argument is a list of the chart's context and the name of the Secret with the Job's access key.
+A Job's files, which include neither the TLS key, the cluster secret nor the master key. Further
+sources can follow. The argument is a list of the chart's context and the name of the Secret with the
+Job's access key.
 */}}
 {{- define "squorum.jobFiles" -}}
 - name: files

@@ -25,6 +25,23 @@
 {{- end }}
 {{- end }}
 
+{{/* The name of the root key's Secret if the chart creates it, or else nothing. */}}
+{{- define "squorum.generatedRootSecret" -}}
+{{- if not (or .Values.authentication.secretName .Values.authentication.allowUnauthenticated) -}}
+{{ include "squorum.name" . }}-root
+{{- end }}
+{{- end }}
+
+{{/* The name of the root key's Secret, or nothing if there is no root key. */}}
+{{- define "squorum.rootSecret" -}}
+{{ .Values.authentication.secretName | default (include "squorum.generatedRootSecret" .) }}
+{{- end }}
+
+{{/* `clusterSecret` is missing if `helm upgrade --reuse-values` starts from an older chart. */}}
+{{- define "squorum.clusterSecret" -}}
+{{ (.Values.clusterSecret).secretName | default (printf "%s-cluster-secret" (include "squorum.name" .)) }}
+{{- end }}
+
 {{- define "squorum.scheme" -}}
 http{{ if include "squorum.tlsSecret" . }}s{{ end }}
 {{- end }}

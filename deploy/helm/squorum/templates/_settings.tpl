@@ -26,7 +26,11 @@
 {{- if .Values.declaredResources }}
 - {name: SQUORUM_RESOURCES, value: /etc/squorum/resources.json}
 {{- end }}
-{{- if .Values.authentication.secretName }}
+- {name: SQUORUM_CLUSTER_SECRET_FILE, value: /etc/squorum/cluster-secret}
+{{- if .Values.authentication.allowUnauthenticated }}
+- {name: SQUORUM_ALLOW_UNAUTHENTICATED, value: "true"}
+{{- end }}
+{{- if include "squorum.rootSecret" . }}
 - {name: SQUORUM_ROOT_CREDENTIALS_FILE, value: /etc/squorum/credentials}
 {{- end }}
 {{- if .Values.authentication.serviceAccounts.enabled }}
@@ -49,22 +53,13 @@
 {{- end }}
 {{- end }}
 
-{{/* "true" if the nodes use TLS on the peer port, or else nothing. `config` and `extraEnv` can set it up too. */}}
-{{- define "squorum.hasPeerTls" -}}
-{{- $inConfig := regexMatch `(?m)^\s*["']?cluster-tls-directory["']?\s*=` (.Values.config | default "") }}
-{{- $hasTls := or (include "squorum.tlsSecret" .) $inConfig }}
-{{- range .Values.extraEnv }}
-{{- if eq (toString .name) "SQUORUM_CLUSTER_TLS_DIRECTORY" }}
-{{- $hasTls = or .value .valueFrom $inConfig }}
-{{- end }}
-{{- end }}
-{{- if $hasTls }}true{{ end }}
-{{- end }}
-
 {{- define "squorum.files" -}}
 - configMap:
     name: {{ include "squorum.name" . }}
-{{- with .Values.authentication.secretName }}
+- secret:
+    name: {{ include "squorum.clusterSecret" . | quote }}
+    items: [{key: cluster-secret, path: cluster-secret}]
+{{- with include "squorum.rootSecret" . }}
 - secret:
     name: {{ quote . }}
     items: [{key: credentials, path: credentials}]

@@ -13,12 +13,12 @@ containers:
       - /etc/squorum/resources.json
       - --endpoint-url={{ include "squorum.endpoint" . }}
     env: {{- include "squorum.jobConnection" . | nindent 6 }}
-      {{- if .Values.authentication.secretName }}
+      {{- if include "squorum.rootSecret" . }}
       - {name: AWS_SHARED_CREDENTIALS_FILE, value: /etc/squorum/credentials}
       {{- end }}
     volumeMounts:
       - {name: files, mountPath: /etc/squorum, readOnly: true}
-volumes: {{- include "squorum.jobFiles" (list . .Values.authentication.secretName) | nindent 2 }}
+volumes: {{- include "squorum.jobFiles" (list . (include "squorum.rootSecret" .)) | nindent 2 }}
         - configMap:
             name: {{ include "squorum.name" . }}
 {{- end }}

@@ -7,9 +7,9 @@
 env: {{- include "squorum.jobConnection" . | nindent 2 }}
   {{- /* This keeps the cluster's key apart from the pod's AWS identity. An empty file means no key. */}}
   - name: SQUORUM_CREDENTIALS_FILE
-    value: {{ empty .Values.authentication.secretName | ternary "/dev/null" "/etc/squorum/credentials" }}
+    value: {{ empty (include "squorum.rootSecret" .) | ternary "/dev/null" "/etc/squorum/credentials" }}
   {{- /* Version 0.3 reads only this variable. It would hide the pod's identity from the S3 client. */}}
-  {{- if and .Values.authentication.secretName (or $s3.secretName (not $s3.url)) }}
+  {{- if and (include "squorum.rootSecret" .) (or $s3.secretName (not $s3.url)) }}
   - {name: AWS_SHARED_CREDENTIALS_FILE, value: /etc/squorum/credentials}
   {{- end }}
   {{- if $s3.url }}
@@ -54,7 +54,7 @@ containers:
   - name: prune
     args: [backup, prune, {{ $target }}, --keep={{ int .Values.backup.keep }}, --keep-days={{ int .Values.backup.keepDays }}]
     {{- include "squorum.backupContainer" . | nindent 4 }}
-{{ include "squorum.backupVolumes" (list . (.Values.backup.secretName | default .Values.authentication.secretName)) }}
+{{ include "squorum.backupVolumes" (list . (.Values.backup.secretName | default (include "squorum.rootSecret" .))) }}
 {{- end }}
 
 {{- define "squorum.restoreSpec" -}}
@@ -72,7 +72,7 @@ containers:
       - --admin={{ include "squorum.scheme" . }}://{{ include "squorum.name" . }}-0.{{ include "squorum.peersDomain" . }}:9325
     {{- include "squorum.backupContainer" . | nindent 4 }}
 {{- /* The backup user may not restore, and does not exist in an empty cluster. */}}
-{{ include "squorum.backupVolumes" (list . .Values.authentication.secretName) }}
+{{ include "squorum.backupVolumes" (list . (include "squorum.rootSecret" .)) }}
 {{- end }}
 
 {{- if .Values.backup.enabled }}

@@ -1,24 +1,3 @@
-{{- /*
-Argo CD runs this hook in every sync, including the first. In the phase PreSync, nothing that the
-application creates would exist yet. In wave -1, the hook still precedes the StatefulSet, but a pull
-Secret or a service account can be given the same wave. Within a wave, Argo CD creates the Job last.
-*/}}
-{{- define "squorum.resizeAnnotations" -}}
-helm.sh/hook: pre-upgrade,pre-rollback
-helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-helm.sh/hook-weight: {{ quote . }}
-argocd.argoproj.io/hook: Sync
-argocd.argoproj.io/hook-delete-policy: BeforeHookCreation,HookSucceeded
-argocd.argoproj.io/sync-wave: "-1"
-{{- end }}
-
-{{- /* The argument is a list of the chart's context and the hook's weight. */}}
-{{- define "squorum.resizeHook" -}}
-name: {{ include "squorum.name" (index . 0) }}-resize
-{{ include "squorum.metadata" (index . 0) }}
-annotations: {{- include "squorum.resizeAnnotations" (index . 1) | nindent 2 }}
-{{- end }}
-
 {{- define "squorum.resizeSpec" -}}
 {{- $name := include "squorum.name" . -}}
 {{- $hasFiles := or .Values.config .Values.declaredResources -}}
@@ -51,13 +30,13 @@ containers:
       - --domain={{ include "squorum.peersDomain" . }}
       - --replicas={{ .Values.replicas }}
       - --timeout-seconds={{ int .Values.drainTimeoutSeconds }}
-      {{- if .Values.authentication.secretName }}
+      {{- if include "squorum.rootSecret" . }}
       - --root-credentials-file=/etc/squorum/credentials
       {{- end }}
     env: {{- include "squorum.jobConnection" . | nindent 6 }}
     volumeMounts:
       - {name: files, mountPath: /etc/squorum, readOnly: true}
-volumes: {{- include "squorum.jobFiles" (list . .Values.authentication.secretName) | nindent 2 }}
+volumes: {{- include "squorum.jobFiles" (list . (include "squorum.rootSecret" .)) | nindent 2 }}
   {{- if $hasFiles }}
   - name: proposed
     configMap: {name: {{ $name }}-resize, optional: false}
@@ -65,32 +44,12 @@ volumes: {{- include "squorum.jobFiles" (list . .Values.authentication.secretNam
 {{- end }}
 
 {{- $name := include "squorum.name" . }}
-{{- $account := (include "squorum.jobOptions" (list . "resize") | fromYaml).serviceAccountName }}
-{{- if not $account }}
-apiVersion: v1
-kind: ServiceAccount
-metadata: {{- include "squorum.resizeHook" (list . 0) | nindent 2 }}
----
-{{- end }}
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata: {{- include "squorum.resizeHook" (list . 0) | nindent 2 }}
-rules:
-  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [get]}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata: {{- include "squorum.resizeHook" (list . 1) | nindent 2 }}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-resize}
-subjects:
-  - kind: ServiceAccount
-    name: {{ $account | default (print $name "-resize") | quote }}
-    namespace: {{ quote .Release.Namespace }}
+{{ include "squorum.hookAccess" (list . "resize") }}
 {{- if or .Values.config .Values.declaredResources }}
 ---
 apiVersion: v1
 kind: ConfigMap
-metadata: {{- include "squorum.resizeHook" (list . 0) | nindent 2 }}
+metadata: {{- include "squorum.hookMetadata" (list . "resize" 0) | nindent 2 }}
 data:
   squorum.toml: {{ quote .Values.config }}
   resources-only.toml: resources = "/etc/squorum/resources.json"
@@ -103,7 +62,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   name: {{ $name }}-resize
-  {{- include "squorum.jobMetadata" (list . "resize" (include "squorum.resizeAnnotations" 2)) | nindent 2 }}
+  {{- include "squorum.jobMetadata" (list . "resize" (include "squorum.hookAnnotations" (list . "resize" 2))) | nindent 2 }}
 spec:
   backoffLimit: 0
   template: {{- include "squorum.jobPod" (list . "resize" (include "squorum.resizeSpec" .)) | nindent 4 }}
