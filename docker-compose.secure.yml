@@ -4,15 +4,14 @@
 # scripts/compose includes this file whenever those credentials exist.
 
 x-environment: &environment
-  SQUORUM_ROOT_CREDENTIALS_FILE: /run/secrets/root-credentials
+  SQUORUM_ROOT_CREDENTIALS_FILE: /etc/squorum/root-credentials
   SQUORUM_MASTER_KEY_FILE: /etc/squorum/master-keys
-  SQUORUM_REQUIRE_TLS: "true"
+  SQUORUM_ALLOW_UNAUTHENTICATED: "false"
   # These two variables are used by commands that run in the containers, including the health check.
   SQUORUM_ADMIN: https://localhost:9325
   SQUORUM_CA: /etc/squorum/tls/ca.pem
 
 x-node: &node
-  secrets: [root-credentials]
   volumes: ["keys:/etc/squorum:ro"]
 
 services:
@@ -40,7 +39,3 @@ services:
 
 volumes:
   keys:
-
-secrets:
-  root-credentials:
-    file: ${SQUORUM_ROOT_CREDENTIALS}

@@ -9,14 +9,17 @@
 # To run a second cluster on the same host, set COMPOSE_PROJECT_NAME and choose different subnets
 # and ports with the variables below.
 
-x-node: &node
+x-container: &container
   image: ${SQUORUM_IMAGE:-squorum}
   pull_policy: never
-  # A node needs no capabilities, and writes only to its volume.
+  # A container needs no capabilities, and writes only to its volume.
   user: "10001:10001"
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
+
+x-node: &node
+  <<: *container
   # A node exits when its disk fails or hangs. See docs/operate/disks.md.
   restart: unless-stopped
   # On SIGTERM, a node transfers leadership to the other nodes before it exits.
@@ -24,6 +27,8 @@ x-node: &node
   # The memory budget from docs/deploy/sizing.md, plus some headroom for the page cache.
   mem_limit: 1g
   pids_limit: 512
+  depends_on:
+    cluster-secret: {condition: service_completed_successfully}
   logging:
     driver: json-file
     options: {max-size: 10m, max-file: "3"}
@@ -44,8 +49,20 @@ x-environment: &environment
     ${SQUORUM_PEERS_SUBNET:-172.30.26}.13:9326"
   SQUORUM_LISTEN: 0.0.0.0:9324
   SQUORUM_ADMIN_LISTEN: 0.0.0.0:9325
+  SQUORUM_CLUSTER_SECRET_FILE: /run/squorum/cluster-secret
+  # Until `squorum secure` is run, any credentials work. Do not publish the ports beyond loopback before then.
+  SQUORUM_ALLOW_UNAUTHENTICATED: "true"
 
 services:
+  # Creates the secret that protects the traffic between nodes, unless it exists, and exits.
+  cluster-secret:
+    <<: *container
+    container_name: ${COMPOSE_PROJECT_NAME:-squorum}-cluster-secret
+    command: [cluster-secret, /var/lib/squorum/cluster-secret]
+    network_mode: none
+    # The image's user owns this directory, and a new volume mounted on it inherits that ownership.
+    volumes: ["cluster-secret:/var/lib/squorum"]
+
   node1:
     <<: *node
     container_name: ${COMPOSE_PROJECT_NAME:-squorum}-node1
@@ -54,7 +71,7 @@ services:
       SQUORUM_NAME: node1
       SQUORUM_CLUSTER_LISTEN: ${SQUORUM_PEERS_SUBNET:-172.30.26}.11:9326
       SQUORUM_ADVERTISE: ${SQUORUM_PEERS_SUBNET:-172.30.26}.11:9326
-    volumes: ["node1:/var/lib/squorum"]
+    volumes: ["node1:/var/lib/squorum", "cluster-secret:/run/squorum:ro"]
     ports:
       - "127.0.0.1:${SQUORUM_NODE1_PORT:-9324}:9324"
       - "127.0.0.1:${SQUORUM_NODE1_ADMIN_PORT:-9325}:9325"
@@ -73,7 +90,7 @@ services:
       SQUORUM_NAME: node2
       SQUORUM_CLUSTER_LISTEN: ${SQUORUM_PEERS_SUBNET:-172.30.26}.12:9326
       SQUORUM_ADVERTISE: ${SQUORUM_PEERS_SUBNET:-172.30.26}.12:9326
-    volumes: ["node2:/var/lib/squorum"]
+    volumes: ["node2:/var/lib/squorum", "cluster-secret:/run/squorum:ro"]
     ports:
       - "127.0.0.1:${SQUORUM_NODE2_PORT:-9334}:9324"
       - "127.0.0.1:${SQUORUM_NODE2_ADMIN_PORT:-9335}:9325"
@@ -92,7 +109,7 @@ services:
       SQUORUM_NAME: node3
       SQUORUM_CLUSTER_LISTEN: ${SQUORUM_PEERS_SUBNET:-172.30.26}.13:9326
       SQUORUM_ADVERTISE: ${SQUORUM_PEERS_SUBNET:-172.30.26}.13:9326
-    volumes: ["node3:/var/lib/squorum"]
+    volumes: ["node3:/var/lib/squorum", "cluster-secret:/run/squorum:ro"]
     ports:
       - "127.0.0.1:${SQUORUM_NODE3_PORT:-9344}:9324"
       - "127.0.0.1:${SQUORUM_NODE3_ADMIN_PORT:-9345}:9325"
@@ -104,6 +121,7 @@ services:
         ipv4_address: ${SQUORUM_PEERS_SUBNET:-172.30.26}.13
 
 volumes:
+  cluster-secret:
   node1:
   node2:
   node3:

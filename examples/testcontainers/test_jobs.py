@@ -16,6 +16,7 @@ def endpoint():
     """Starts one container for the whole test session, and removes it afterwards."""
     container = (
         DockerContainer(os.environ.get("SQUORUM_IMAGE", "squorum"))
+        .with_env("SQUORUM_ALLOW_UNAUTHENTICATED", "true")
         .with_env("SQUORUM_AUTO_CREATE_QUEUES", "true")
         .with_env("SQUORUM_IMMEDIATE_RECREATE_AND_PURGE", "true")
         .with_exposed_ports(PORT)

@@ -24,7 +24,7 @@ FILES = {
     # Names of other nodes may stand in /etc/hosts or come from a name server.
     "etc/nsswitch.conf": "hosts: files dns\n",
 }
-# One node serves with these alone; docker-compose.yml adds what makes three of them a cluster.
+# These do not allow unauthenticated clients. Whoever runs the image must decide that.
 SETTINGS = {
     "User": f"{USER}:{USER}",
     "Env": [

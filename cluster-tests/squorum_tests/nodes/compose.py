@@ -31,12 +31,13 @@ SUBNET_IN_USE = re.compile(r"overlap", re.IGNORECASE)
 class ComposeCluster(Cluster):
     """Nodes by index, as in every cluster. A context manager: leaves nothing behind."""
 
-    def __init__(self, directory: Path, image: str, **settings: str):
+    def __init__(self, directory: Path, image: str, scripts: Path = SCRIPTS, **settings: str):
         """`settings` are variables that `make cluster` is given."""
         remove_leftovers()
         self.project = f"{PREFIX}-{os.getpid()}-{uuid.uuid4().hex[:8]}"
         self.directory = directory
         self._image = image
+        self._scripts = scripts
         self._settings = settings
         self._subnets = ("", "")
         self._cut: set[int] = set()
@@ -70,12 +71,12 @@ class ComposeCluster(Cluster):
             **self._settings,
         }
 
-    def start(self, command: tuple = (SCRIPTS / "start-cluster",)) -> float:
+    def start(self, command: tuple = ()) -> float:
         """As `make cluster` does; returns the seconds until every node is ready."""
         if not self._subnets[0]:
             self._create()
         started = time.monotonic()
-        self.start_output = run(*command, **self.environment)
+        self.start_output = run(*command or [self._scripts / "start-cluster"], **self.environment)
         self.find_containers()
         return time.monotonic() - started
 
@@ -106,7 +107,7 @@ class ComposeCluster(Cluster):
         return found
 
     def compose(self, *arguments: str) -> str:
-        return run(SCRIPTS / "compose", *arguments, **self.environment)
+        return run(self._scripts / "compose", *arguments, **self.environment)
 
     def spawn(self) -> None:
         """Starts all containers at once; the engine would take them one after another."""
@@ -150,7 +151,8 @@ class ComposeCluster(Cluster):
             clients, peers = random.sample(SUBNETS, 2)
             self._subnets = (f"172.30.{clients}", f"172.30.{peers}")
             try:
-                self.compose("up", "--no-start")
+                # Compose 1 would wait forever for a dependency that it has not started.
+                self.compose("up", "--no-start", "--no-deps", "node1", "node2", "node3")
                 return
             except NodeFailed as failure:
                 if not SUBNET_IN_USE.search(str(failure)):
@@ -182,6 +184,10 @@ def remove_project(project: str) -> None:
     if names:
         run("docker", "rm", "--force", *names)
     run(SCRIPTS / "compose", "down", "--volumes", COMPOSE_PROJECT_NAME=project)
+    # The Compose files of another checkout may have defined further volumes.
+    listed = run("docker", "volume", "ls", "--quiet", f"--filter=label={LABEL}.project={project}")
+    if volumes := listed.split():
+        run("docker", "volume", "rm", *volumes)
 
 
 def borrowed(paths: list[str]) -> list[str]:

@@ -1,6 +1,7 @@
 """Runs `make cluster` and the container commands from the README and the manual."""
 
 import re
+import subprocess
 import time
 
 import pytest
@@ -118,6 +119,34 @@ def test_node_whose_volume_is_lost_is_replaced(cluster):
         wait_until_voters(node, {node.status()["this_node"] for node in cluster.nodes})
     wait_until_equal(cluster.nodes[0])
     assert lost not in {node.status()["this_node"] for node in cluster.nodes}
+
+
+@pytest.mark.long("starts further containers")
+def test_compose_alone_starts_the_cluster(tmp_path, image):
+    with ComposeCluster(tmp_path, image) as cluster:
+        cluster.start((docker.SCRIPTS / "compose", "up", "--detach"))
+        docker.healthy_status(cluster.nodes[0].name)
+
+
+def test_the_image_serves_any_client_only_with_the_documented_variable(image):
+    refused = subprocess.run(
+        ["docker", "run", "--rm", "--network=none", image],
+        capture_output=True,
+        text=True,
+        timeout=60,
+    )
+    assert refused.returncode != 0
+    assert "allow-unauthenticated" in refused.stderr
+
+    words = shown("docs/deploy/install.md", "docker run").replace(":9324:", "::").split()
+    words = [word.removeprefix("squorum-data:") for word in words[2:-1]]
+    container = docker.run("docker", "run", "--detach", *words, image).strip()
+    try:
+        docker.healthy_status(container)
+        address = docker.run("docker", "port", container, "9324").strip()
+        client.sqs_of_users(f"http://{address}").create_queue(QueueName="jobs")
+    finally:
+        docker.run("docker", "rm", "--force", "--volumes", container)
 
 
 def as_here(cluster, command: str) -> list[str]:

@@ -46,7 +46,7 @@ def test_only_the_key_that_is_printed_is_taken(cluster):
     cluster.start()
     assert printed["AWS_SECRET_ACCESS_KEY"] in cluster.start_output
     credentials = docker.run(docker.SCRIPTS / "root-credentials", "file", **cluster.environment)
-    assert Path(credentials.strip()).exists()
+    assert Path(credentials.strip()).stat().st_mode & 0o777 == 0o600
     cluster.down((docker.SCRIPTS / "compose", "down", "--volumes"))
     assert not Path(credentials.strip()).exists()
 
