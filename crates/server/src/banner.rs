@@ -63,7 +63,6 @@ impl Banner {
                 notify_systemd(&[NotifyState::Ready, NotifyState::Status("serving")]);
                 return;
             }
-            // A node that is still catching up may not know yet that authentication is enabled.
             let caught_up = state.running().filter(|it| it.node.health().ready);
             if !is_refusal_logged
                 && let Some(refusal) = caught_up.and_then(|it| state.authentication.refusal(&it))

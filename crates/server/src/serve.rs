@@ -261,7 +261,7 @@ async fn announce(banner: Banner, declared: Declared, state: AdminState) {
 
 fn open_data_directory(configuration: &Configuration) -> anyhow::Result<DataDirectory> {
     let directory = DataDirectory::open(&configuration.data_dir)?;
-    crate::directory_mode::warn_if_public(directory.path());
+    crate::directory_mode::restrict_contents(directory.path())?;
     file_system::warn_if_unsupported(directory.path());
     Ok(directory)
 }

@@ -20,7 +20,8 @@ pub struct AuthenticationSettings {
 }
 
 impl AuthenticationSettings {
-    /// Returns the reason for which the node rejects all clients, if it does.
+    /// Returns the reason for which the node rejects all clients, if it does. A node that is still
+    /// catching up may not know yet that authentication is enabled, so check its health first.
     pub fn refusal(&self, running: &Running) -> Option<AuthenticationRequired> {
         self.required
             .filter(|it| it.is_unmet(running.node.access()))
@@ -53,7 +54,9 @@ impl AuthenticationSettings {
     }
 
     pub(crate) fn finding(&self, running: &Running) -> Option<Finding> {
-        if let Some(refusal) = self.refusal(running) {
+        if running.node.health().ready
+            && let Some(refusal) = self.refusal(running)
+        {
             return Some(Finding::new(
                 FindingKind::AuthenticationRequired,
                 "this node rejects all clients",

@@ -16,6 +16,7 @@ use squorum_backup::{Manifest, Outline, manifest};
 use squorum_client::admin::AdminClient;
 use squorum_client::confirm::ConfirmArguments;
 use squorum_client::connection::ConnectionArguments;
+use squorum_client::output::complain;
 use squorum_client::{RequestError, table};
 use squorum_types::GroupId;
 
@@ -243,16 +244,18 @@ fn describe(id: &BackupId, manifest: &Manifest, outline: &Outline) -> BackupDesc
     }
 }
 
-/// Gives the node time to load the restored keys, so that the next command does not fail.
+/// Gives the node time to load the restored keys, so that the next command does not fail. A node that
+/// needs authentication does not become ready on a backup without access keys, and says so.
 fn wait_until_ready(admin: &AdminClient) {
     let deadline = Instant::now() + READY_TIMEOUT;
-    let is_ready = || {
-        admin
-            .get_raw("/health/ready", READY_TIMEOUT)
-            .is_ok_and(|it| it.status == 200)
-    };
-    while !is_ready() && Instant::now() < deadline {
-        std::thread::sleep(READY_INTERVAL);
+    while Instant::now() < deadline {
+        match admin.get_raw("/health/ready", READY_TIMEOUT) {
+            Ok(it) if it.status == 200 => return,
+            Ok(it) if it.text().contains("`squorum secure`") => {
+                return complain(format!("squorum: warning: {}", it.text().trim()));
+            }
+            _ => std::thread::sleep(READY_INTERVAL),
+        }
     }
 }
 
