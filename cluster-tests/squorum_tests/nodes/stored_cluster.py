@@ -29,6 +29,7 @@ class StoredCluster(Cluster):
         self.set_age(INITIAL_AGE_SECONDS)
         for node in nodes:
             node.environment.update(self._clock.environment)
+            node.use_cluster_secret()
         if "master_key_file" in manifest:
             key_file = directory / "master-keys"
             key_file.touch(0o600)

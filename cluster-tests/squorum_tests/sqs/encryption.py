@@ -43,5 +43,7 @@ def settings(program: Path, node: str, host: str) -> dict[str, str]:
     certificates = Path(_authority.name, node)
     return {
         "SQUORUM_TLS_CERTIFICATE": str(certificates / "node.pem"),
+        # The harness itself uses plain HTTP on the admin port.
+        "SQUORUM_REQUIRE_TLS": "false",
         "SQUORUM_TLS_KEY": str(certificates / "node-key.pem"),
     }

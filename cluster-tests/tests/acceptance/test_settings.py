@@ -37,12 +37,15 @@ def test_empty_variables_count_as_not_given(make_node):
         sqs.purge_queue(QueueUrl=url)
 
 
-def test_mistyped_variables_are_named(make_node):
+def test_unknown_variables_are_named(make_node):
     node: Node = make_node()
-    node.environment = {"SQUORUM_SEED": "10.0.0.2:9326", "SQUORUM_PORT": "tcp://10.0.0.3:9324"}
+    node.environment = {
+        "SQUORUM_PEERS_LIST": "10.0.0.2:9326",
+        "SQUORUM_PORT": "tcp://10.0.0.3:9324",
+    }
     node.start()
     [line] = node.wait_for_log("unknown environment")
-    assert 'names="SQUORUM_SEED"' in line
+    assert 'names="SQUORUM_PEERS_LIST"' in line
 
 
 def test_seeds_that_come_too_late_are_a_finding(make_node):
@@ -206,7 +209,7 @@ def test_a_node_finds_its_files_in_the_home_directory(make_node, tmp_path):
         "audit-log": "audit.log",
     }
     (home / "node.toml").write_text("".join(f'{key} = "~/{it}"\n' for key, it in paths.items()))
-    node = make_node(arguments=("--config=~/node.toml",))
+    node = make_node(arguments=("--config=~/node.toml", "--require-tls=false"))
     at_home(node, home)
     assert (home / "sq/node-id").exists()
     assert (home / "audit.log").exists()

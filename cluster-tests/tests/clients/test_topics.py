@@ -70,6 +70,7 @@ def test_the_validator_of_aws_accepts_signatures(make_node, tmp_path):
         node.environment |= {
             "SQUORUM_TLS_CERTIFICATE": str(folder / "node.pem"),
             "SQUORUM_TLS_KEY": str(folder / "node-key.pem"),
+            "SQUORUM_REQUIRE_TLS": "false",
         }
         environment["NODE_EXTRA_CA_CERTS"] = str(folder / "ca.pem")
     public_url = node.environment["SQUORUM_PUBLIC_URL"] = f"https://127.0.0.1:{node.port}"

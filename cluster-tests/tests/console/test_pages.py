@@ -279,6 +279,7 @@ def test_the_cluster_page_shows_certificates_and_the_last_backup(make_node, open
     node, files = make_node(), make_certificates(tmp_path / "tls", "node1", "127.0.0.1")
     node.environment["SQUORUM_TLS_CERTIFICATE"] = str(files / "node.pem")
     node.environment["SQUORUM_TLS_KEY"] = str(files / "node-key.pem")
+    node.environment["SQUORUM_REQUIRE_TLS"] = "false"
     node.start()
     Repository(tmp_path / "backups", tmp_path).create(node)
     console = open_console(node)

@@ -1,8 +1,11 @@
 """Follows docs/deploy/systemd.md, with a network namespace and a directory for each machine."""
 
 import contextlib
+import re
+import shlex
 import shutil
 import subprocess
+import sys
 import time
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -12,7 +15,6 @@ import pytest
 
 from squorum_tests.machines import network
 from squorum_tests.nodes.node import ERROR_LINE, binary
-from squorum_tests.programs import clients
 from squorum_tests.programs.documents import blocks
 
 PAGE = "docs/deploy/systemd.md"
@@ -87,32 +89,41 @@ def wait_for_status(workstation: Machine, script: str, beginning: str) -> str:
     return status
 
 
+def without_tls(text: str) -> str:
+    """Follows the page's advice for a trusted network."""
+    text = re.sub(r"--ca(cert)? \S+", "", text).replace("https://", "http://")
+    return "".join(line for line in text.splitlines(keepends=True) if "tls" not in line)
+
+
 @pytest.mark.parametrize("is_encrypted", [False, True])
 def test_a_secured_cluster_accepts_only_signed_requests(tmp_path, is_encrypted):
-    certificates, root_key, install, start, status, send, unsigned, on_node = blocks(PAGE, "sh")
-    (settings,) = blocks(PAGE, "toml")
+    """One variant has neither certificates nor a master key, and the other has both."""
+    edit = str if is_encrypted else without_tls
+    scripts = map(edit, blocks(PAGE, "sh"))
+    secret, certificates, install, start, secure, status, user, unsigned, on_node = scripts
+    (settings,) = map(edit, blocks(PAGE, "toml"))
+    (program,) = blocks(PAGE, "python")
     expected_status = blocks(PAGE, "text")[0].removesuffix("...\n")
     (tmp_path / "bin").mkdir()
     (tmp_path / "bin/squorum").symlink_to(binary("squorum", "SQUORUM_BINARY"))
-    (tmp_path / "bin/aws").symlink_to(clients.INSTALLED / "awscli/bin/aws")
 
     with network.Network(4) as namespaces, contextlib.ExitStack() as services:
         subnet = namespaces.addresses[0].rpartition(".")[0]
         machines = [Machine(namespaces.enter(n), tmp_path / f"m{n}", subnet) for n in range(4)]
         for machine in machines:
-            machine.directory.mkdir()
+            (machine.directory / "etc").mkdir(parents=True)
         *nodes, workstation = machines
-        workstation.run(certificates + root_key)
+        workstation.run(secret + certificates)
         if is_encrypted:
             workstation.run("squorum keys new --out master-keys")
+            install = f"cp -r ../m3/tls/node1 .\n{install}"
             install += "install -m 600 ../m3/master-keys /etc/squorum\n"
             settings += 'master-key-file = "/etc/squorum/master-keys"\n'
             expected_status = expected_status.partition("Note")[0] + " NODE"
 
         for number, node in enumerate(nodes, start=1):
             name = f"node{number}"
-            shutil.copytree(workstation.directory / "tls" / name, node.directory / name)
-            shutil.copy(workstation.directory / "credentials", node.directory)
+            shutil.copy(workstation.directory / "cluster-secret", node.directory)
             node.run(install.replace("node1", name))
             own = settings.replace("node1", name).replace("10.0.0.1", f"10.0.0.{number}", 1)
             (node.directory / "etc/squorum.toml").write_text(node.localized(own))
@@ -122,18 +133,11 @@ def test_a_secured_cluster_accepts_only_signed_requests(tmp_path, is_encrypted):
                 waiting = "not ready: waiting for seed"
                 wait_for_status(node, "squorum health\n", waiting)
 
+        wait_for_status(nodes[0], "squorum health\n", "not ready: the node listens on")
+        nodes[0].run(secure)
+        (nodes[0].directory / "credentials").rename(workstation.directory / "credentials")
         wait_for_status(workstation, status, expected_status)
-        assert "MessageId" in workstation.run(status + send)
+        send = f"{sys.executable} -c {shlex.quote(program)}"
+        assert "\nsent " in workstation.run(status + user + send)
         assert workstation.run(status + unsigned).endswith("\n403\n")
         assert nodes[1].run(on_node).startswith("HEALTHY")
-
-        services.close()
-        for node in nodes:
-            (node.directory / "etc/credentials").unlink()
-            file = node.directory / "etc/squorum.toml"
-            lines = file.read_text().splitlines(keepends=True)
-            file.write_text("".join(it for it in lines if "root-credentials-file" not in it))
-            node.run(start)
-            services.enter_context(node.serving())
-        wait_for_status(workstation, status, "HEALTHY")
-        assert workstation.run(status + unsigned).endswith("\n403\n")

@@ -183,6 +183,7 @@ def certify(node, directory: Path, days: int) -> None:
     command += ["-days", str(days), "-out", certificate, "-keyout", key]
     subprocess.run(command, check=True, capture_output=True)
     node.environment |= {"SQUORUM_TLS_CERTIFICATE": str(certificate), "SQUORUM_TLS_KEY": str(key)}
+    node.environment["SQUORUM_REQUIRE_TLS"] = "false"
 
 
 @contextlib.contextmanager

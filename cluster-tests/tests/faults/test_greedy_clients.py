@@ -122,6 +122,7 @@ def test_connections_per_address_behind_proxies(make_node, connect):
         arguments=(
             *("--max-connections-per-address", "1", "--trusted-proxies", "127.0.0.1"),
             *("--listen", f"balanced=127.0.0.1:{balanced}", "--proxy-protocol", "balanced"),
+            "--allow-unauthenticated",
         )
     )
     node.start()

@@ -141,7 +141,7 @@ def test_settings_are_all_explained(tmp_path):
     assert explained.keys() == defaults.keys()
     examples = {"data-dir", "name", "seeds", "advertise", "public-url", "network"}
     examples |= {"proxy-protocol", "trusted-proxies", "audit-log", "root-credentials-file"}
-    examples |= {"tls-certificate", "tls-key", "cluster-tls-directory"}
+    examples |= {"tls-certificate", "tls-key", "cluster-tls-directory", "cluster-secret-file"}
     examples |= {"master-key-file", "kms-endpoint", "kms-key", "function", "push-allow"}
     examples |= {"resources", "replication-factor", "zone", "oidc-issuers", "oidc-kubernetes"}
     examples |= {

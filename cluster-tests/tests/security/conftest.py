@@ -34,6 +34,16 @@ def closed_cluster(make_cluster):
 
 
 @pytest.fixture
+def open_cluster(make_cluster):
+    """Three nodes without access keys that have a cluster secret, so that they can be secured."""
+    cluster = make_cluster()
+    for node in cluster.nodes:
+        node.use_cluster_secret()
+    cluster.start()
+    return cluster
+
+
+@pytest.fixture
 def sqs(node):
     """The root's."""
     return client.of_service("sqs", node.endpoint, ROOT)

@@ -88,7 +88,8 @@ def test_the_last_node_of_an_open_cluster_says_how_it_is(cluster):
         assert Request("GET", f"{node.place.host}:{node.admin_port}", path).send().status == 200
 
 
-def test_a_node_that_misses_the_closing_lets_nobody_in(cluster):
+def test_a_node_that_misses_the_closing_lets_nobody_in(open_cluster):
+    cluster = open_cluster
     client.sqs(cluster.nodes[2].endpoint).create_queue(QueueName="jobs")
     cluster.isolate(2)
     secure(cluster)

@@ -2,7 +2,8 @@
 
 import pytest
 
-from squorum_tests.nodes.cluster import Cluster
+from squorum_tests.nodes.cluster import Cluster, peers_on_loopback
+from squorum_tests.nodes.leaders import settled
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.every_action import get_call, json_call
@@ -40,9 +41,31 @@ def test_dns_rebinding_reads_no_messages(own_node):
     assert Request("GET", admin, PEEK).having(host="evil.example").send().status == 403
     for name in ("localhost:9325", "127.0.0.1:9325", "[::1]:9325"):
         assert Request("GET", admin, PEEK).having(host=name).send().status == 200
-    # SDKs and scrapers keep using any name.
-    assert receive.having(host="queues.internal").send().status == 200
-    assert Request("GET", admin, "/metrics").having(host="node1:9325").send().status == 200
+    # A browser sends no Origin header with a GET of the page's own name, and the page can add a
+    # signature, which an open node does not verify.
+    delete = get_call(host, "DeleteQueue", {"QueueUrl": queue.url}).having(host="evil.example")
+    pages = [
+        Request("GET", admin, it).having(host="evil.example") for it in ("/queues", "/metrics")
+    ]
+    for request in (delete, Signer(ROOT).presign(delete), Signer(ROOT).sign(delete), *pages):
+        answer = request.send()
+        assert (answer.status, b"--allowed-hosts" in answer.body) == (403, True), answer
+    assert receive.having(host="evil.example").send().status == 403
+    # SDKs and health checks keep using any name.
+    assert Signer(ROOT).sign(receive.having(host="queues.internal")).send().json["Messages"]
+    for port in (host, admin):
+        assert Request("GET", port, "/health/live").having(host="node1").send().status == 200
+
+
+def test_a_starting_node_checks_the_host_too(make_node):
+    node = make_node(arguments=peers_on_loopback(3)[0])
+    node.spawn()
+    settled(lambda: node.admin_get("/status")[0] == 200 or None, "the node gave no status")
+    assert node.admin_get("/status", Host="evil.example")[0] == 403
+
+
+def test_scrapers_use_any_name_for_a_node_on_the_network(cluster):
+    assert cluster.nodes[0].admin_get("/metrics", 30, Host="node1.example.test:9325")[0] == 200
 
 
 def test_links_in_messages_work_from_anywhere(own_node):

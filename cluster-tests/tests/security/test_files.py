@@ -46,6 +46,7 @@ def check(directory, settings: str) -> subprocess.CompletedProcess:
 def start_with(make_node, certificate, key):
     node = make_node()
     node.environment.update(SQUORUM_TLS_CERTIFICATE=str(certificate), SQUORUM_TLS_KEY=str(key))
+    node.environment["SQUORUM_REQUIRE_TLS"] = "false"
     node.start()
     return node
 
@@ -63,6 +64,7 @@ def test_every_file_may_be_saved_by_another_editor(make_node, tmp_path, form):
         "tls-key": tls / "node-key.pem",
         "master-key-file": keys.write_master_keys(tmp_path / "master-keys", "one"),
         "root-credentials-file": access_keys.write(tmp_path / "root", ROOT),
+        "cluster-secret-file": make_node().use_cluster_secret(),
     }
     config = tmp_path / "squorum.toml"
     lines = [f'{key} = "{path}"\n' for key, path in settings.items()]
@@ -71,7 +73,7 @@ def test_every_file_may_be_saved_by_another_editor(make_node, tmp_path, form):
     for file in [config, tls / "ca.pem", *authority, *settings.values()]:
         file.write_bytes(SAVED_AS[form](file.read_text()))
 
-    node = make_node(arguments=("--config", str(config)))
+    node = make_node(arguments=("--config", str(config), "--require-tls=false"))
     node.proves_ownership = True
     node.start()
     assert health(node, tls / "ca.pem") == "ready"

@@ -280,13 +280,14 @@ def test_the_data_directory_is_private(make_node, tmp_path):
     node = make_node(data_dir=tmp_path / "parent/data")
     node.start()
     assert node.data_dir.stat().st_mode & 0o777 == 0o700
-    assert "chmod 700" not in node.log_path.read_text()
 
     assert node.stop() == 0
-    node.data_dir.chmod(0o755)
+    parts = [node.data_dir / "log", node.data_dir / "state"]
+    for path in (node.data_dir, *parts):
+        path.chmod(0o755)
     node.start()
     assert node.data_dir.stat().st_mode & 0o777 == 0o755
-    node.wait_for_log(f"chmod 700 {node.data_dir}")
+    assert [path.stat().st_mode & 0o777 for path in parts] == [0o750, 0o750]
 
     mounted = make_node()
     (mounted.data_dir / "lost+found").mkdir(parents=True)

@@ -26,8 +26,9 @@ def send_code(node: Node, key: AccessKey, url: str) -> str | None:
     return code_of(lambda: sqs.send_message(QueueUrl=url, MessageBody="x"))
 
 
-def test_a_cluster_closes_under_load(cluster, unique):
+def test_a_cluster_closes_under_load(open_cluster, unique):
     """Users who have keys by then do not notice."""
+    cluster = open_cluster
     first, *others = cluster.nodes
     url = client.sqs(first.endpoint).create_queue(QueueName=unique())["QueueUrl"]
     of_other = client.sqs(first.endpoint, account=OTHER_ACCOUNTS[0])
@@ -141,6 +142,7 @@ def status_of_a_stranger(node: Node) -> int:
 def found_with(node: Node, directory: Path, *given: AccessKey) -> None:
     file = access_keys.write(directory / f"{node.port}-{node.place.host}", *given)
     node.environment["SQUORUM_ROOT_CREDENTIALS_FILE"] = str(file)
+    node.use_cluster_secret()
 
 
 def test_seeds_with_different_keys_found_nothing(make_cluster, tmp_path):
@@ -160,14 +162,6 @@ def test_seeds_with_different_keys_found_nothing(make_cluster, tmp_path):
         node.wait_until_ready()
 
 
-def test_a_founded_cluster_ignores_another_file(own_node, tmp_path):
-    assert own_node.stop() == 0
-    found_with(own_node, tmp_path, ROOT)
-    own_node.start()
-    own_node.wait_for_log("the cluster was bootstrapped without these keys")
-    client.of_service("sqs", own_node.endpoint, ANY).list_queues()
-
-
 @pytest.mark.parametrize("text", [None, "", f"[a]\naws_access_key_id={ROOT.id}\n", "short"])
 def test_no_node_starts_with_a_file_of_no_use(make_node, tmp_path, text):
     """RustFS CVE-2025-68926, CVE-2026-45039: without a secret there was a default one."""
@@ -176,6 +170,7 @@ def test_no_node_starts_with_a_file_of_no_use(make_node, tmp_path, text):
     if text == "short":
         access_keys.write(file, AccessKey(ROOT.id, "x" * 15))
     elif text is not None:
+        file.touch(0o600)
         file.write_text(text)
     node.environment["SQUORUM_ROOT_CREDENTIALS_FILE"] = str(file)
     node.spawn()

@@ -42,6 +42,7 @@ def node(make_node, certificates) -> Node:
     node = make_node()
     node.environment["SQUORUM_TLS_CERTIFICATE"] = str(certificates / "node1/node.pem")
     node.environment["SQUORUM_TLS_KEY"] = str(certificates / "node1/node-key.pem")
+    node.environment["SQUORUM_REQUIRE_TLS"] = "false"
     node.start()
     return node
 
@@ -77,9 +78,9 @@ def test_who_has_another_authority_is_warned(node, tmp_path):
 
 
 @pytest.mark.fact("signature.invalid-security")
-def test_plain_http_can_be_refused_but_for_health(node, certificates):
+def test_a_certificate_ends_plain_http_but_for_health(node, certificates):
     assert node.stop() == 0
-    node.environment["SQUORUM_REQUIRE_TLS"] = "true"
+    del node.environment["SQUORUM_REQUIRE_TLS"]
     node.start()
     with pytest.raises(ClientError) as caught:
         client.sqs(node.endpoint).list_queues()
@@ -98,6 +99,7 @@ def test_plain_http_can_be_refused_but_for_health(node, certificates):
 
 def test_a_proxy_can_speak_tls_for_both_ports(make_node):
     node = make_node(arguments=("--require-tls", "--trusted-proxies", "127.0.0.9"))
+    node.environment["SQUORUM_ALLOW_UNAUTHENTICATED"] = "true"
     node.start()
     for port, path in ((node.port, "/?Action=ListQueues"), (node.admin_port, "/status")):
         request = Request("GET", f"127.0.0.1:{port}", path).having(x_forwarded_proto="https")

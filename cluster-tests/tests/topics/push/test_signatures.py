@@ -82,6 +82,7 @@ def test_the_validator_of_aws_accepts_the_requests(make_node, tmp_path, web, rou
         folder = keys.make_certificates(tmp_path / "tls", "node", "127.0.0.1")
         node.environment["SQUORUM_TLS_CERTIFICATE"] = str(folder / "node.pem")
         node.environment["SQUORUM_TLS_KEY"] = str(folder / "node-key.pem")
+        node.environment["SQUORUM_REQUIRE_TLS"] = "false"
         environment["NODE_EXTRA_CA_CERTS"] = str(folder / "ca.pem")
     public_url = node.environment["SQUORUM_PUBLIC_URL"] = f"https://127.0.0.1:{node.port}"
     node.start()
