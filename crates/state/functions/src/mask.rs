@@ -35,7 +35,8 @@ pub fn mask_password(url: &str) -> String {
 pub fn mask_secrets(url: &str) -> String {
     let url = mask_query(url);
     let (start, rest) = url.split_at(url.find(['?', '#']).unwrap_or(url.len()));
-    let (scheme, address) = start.split_at(start.find("://").map_or(0, |at| at + "://".len()));
+    let scheme_end = start.find("://").filter(|at| !start[..*at].contains('/'));
+    let (scheme, address) = start.split_at(scheme_end.map_or(0, |at| at + "://".len()));
     let is_masked = |path: &str| path.starts_with(MASK) && path.len() == MASK.len() + TAG_DIGITS;
     match address.split_once(['/', '\\']) {
         Some((host, path)) if !path.is_empty() && !is_masked(path) => {
