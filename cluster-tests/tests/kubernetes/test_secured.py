@@ -71,6 +71,8 @@ def test_a_secured_cluster_is_resized_backed_up_and_restored(release):
 def test_an_existing_cluster_is_secured(release):
     release.install("open.yaml", "queues.yaml")
     assert release.secrets().keys() == {"squorum-cluster-secret"}
+    release.upgrade("--set=replicas=4")
+    release.upgrade("--set=replicas=3")
     release.follow("secret generic squorum-root")
     release.settle(3)
     for secret in ("squorum-master-keys", "squorum-tls"):

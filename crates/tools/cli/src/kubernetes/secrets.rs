@@ -48,6 +48,10 @@ pub(super) fn run(
         // A running cluster would not accept a new key, so it never gets one.
         (Some(existing), _) if !arguments.allow_unauthenticated => {
             let modes = authentication_modes(admin.address().port, tls, pods);
+            say(format!(
+                "Members that reported their authentication mode: {}.",
+                modes.len()
+            ));
             let checked = check(&pods.name(0), &modes, root_secret(&existing), generated);
             checked.map_err(RequestError::Other)?;
         }
@@ -78,7 +82,8 @@ fn authentication_modes(port: u16, tls: &TlsArguments, pods: &Pods) -> Vec<Authe
             host,
             port,
         };
-        let request = Request::get("/session").header(HOST, address.authority());
+        // A node answers this unsigned request only for the host names that it knows.
+        let request = Request::get("/session").header(HOST, "localhost");
         let request = request.body(Bytes::new()).ok()?;
         let response = exchange(&address, tls, request, STATUS_TIMEOUT).ok()?;
         let session: Session = serde_json::from_slice(&response.body).ok()?;
