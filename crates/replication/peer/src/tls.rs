@@ -16,12 +16,14 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::{self, Stream};
 use parking_lot::Mutex;
-use squorum_tls::NodeIdentity;
+use squorum_tls::{ClusterSecretError, NodeIdentity};
 use squorum_types::accept::is_connection_error;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
-use tokio_rustls::rustls::{self, pki_types::ServerName};
+use tokio_rustls::rustls::Error::{InvalidCertificate, InvalidMessage};
+use tokio_rustls::rustls::pki_types::ServerName;
+use tokio_rustls::rustls::{self, CertificateError};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use crate::dialer::{BoxedIo, Dialer};
@@ -128,9 +130,10 @@ impl PeerTls {
     /// Connects without TLS after a failed handshake, if that is allowed.
     async fn fall_back(&self, address: &str, error: io::Error) -> io::Result<BoxedIo> {
         let cause = tls_error(&error);
-        let is_untrusted = matches!(cause, Some(rustls::Error::InvalidCertificate(_)));
         // Plaintext would hide a wrong secret, and the peer port would then never close.
-        let has_other_secret = is_untrusted && self.0.identity.is_derived();
+        let has_other_secret = self.0.identity.is_derived()
+            && matches!(cause, Some(InvalidCertificate(CertificateError::Other(other)))
+                if other.0.is::<ClusterSecretError>());
         if !self.is_required() && !has_other_secret {
             let stream = PlainStream::new(dial(address).await?, self.clone())?;
             if self.record_failure(address, error.to_string(), true) {
@@ -139,14 +142,14 @@ impl PeerTls {
             return Ok(Box::new(stream));
         }
         let problem = match cause {
-            Some(_) if is_untrusted => "has a different cluster secret or an untrusted certificate",
-            Some(rustls::Error::InvalidMessage(_)) => "has no cluster secret or certificate",
-            Some(_) => "rejected the TLS handshake",
+            Some(_) if has_other_secret => "has a different cluster secret".to_owned(),
+            Some(InvalidMessage(_)) => "has no cluster secret or certificate".to_owned(),
+            Some(error) => format!("failed the TLS handshake ({error})"),
             // Any other error just means that the peer has stopped.
             None => return Err(error),
         };
         let reason = format!(
-            "the peer {problem} ({error}); every node needs the same --cluster-secret-file, or a \
+            "the peer {problem}; every node needs the same --cluster-secret-file, or a \
              certificate from the same CA"
         );
         if self.record_failure(address, reason.clone(), false) {

@@ -13,6 +13,7 @@ use rustls::pki_types::CertificateDer;
 use rustls::sign::CertifiedKey;
 use squorum_encryption::{MasterKeyError, read_private};
 use thiserror::Error;
+use x509_parser::prelude::{FromDer, X509Certificate};
 use zeroize::Zeroizing;
 
 use crate::ca::{authority_parameters, node_parameters};
@@ -48,6 +49,8 @@ pub enum ClusterSecretError {
     Empty(PathBuf),
     #[error("{} contains more than {SECRETS_MAX} secrets: remove the old ones", .0.display())]
     TooMany(PathBuf),
+    #[error("the peer has a different cluster secret")]
+    Mismatch,
     #[error("cannot generate a secret or a certificate: {0}")]
     Generate(String),
 }
@@ -118,6 +121,12 @@ fn issue(
     let certificate = node_parameters("node")?.signed_by(&key, &ca)?;
     let pair = CertifiedKey::from_der(vec![certificate.into()], key.into(), &provider())?;
     Ok((ca.der().clone(), pair))
+}
+
+/// Returns `true` if a certificate claims to be derived from a cluster secret.
+pub(crate) fn is_derived(certificate: &CertificateDer<'_>) -> bool {
+    let parsed = X509Certificate::from_der(certificate);
+    parsed.is_ok_and(|(_, it)| it.issuer().to_string().contains(CA_NAME))
 }
 
 /// Creates a file atomically and durably with mode 0600. Returns `false` if the file exists.

@@ -19,6 +19,7 @@ use rustls::{
 use time::{OffsetDateTime, PrimitiveDateTime};
 use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 
+use crate::cluster_secret::{ClusterSecretError, is_derived};
 use crate::files::{invalid, read_certificates};
 use crate::node_certificates::NodeCertificates;
 use crate::{CertificateError, ClusterSecrets, Pair, PairFiles, provider};
@@ -88,7 +89,7 @@ impl NodeIdentity {
         Arc::clone(&self.configurations.read().server)
     }
 
-    /// Returns when the directory's certificate expires. A derived certificate never does.
+    /// Returns when the directory's certificate expires, or the end of time if there is none.
     pub fn expires_at(&self) -> OffsetDateTime {
         self.configurations.read().expires_at
     }
@@ -267,7 +268,14 @@ impl ServerCertVerifier for NodeVerifier {
             intermediates,
             now,
             algorithms,
-        )?;
+        )
+        .map_err(|error| match is_derived(end_entity) {
+            true => {
+                let mismatch = rustls::OtherError(Arc::new(ClusterSecretError::Mismatch));
+                rustls::CertificateError::Other(mismatch).into()
+            }
+            false => error,
+        })?;
         check_name(end_entity)?;
         Ok(ServerCertVerified::assertion())
     }

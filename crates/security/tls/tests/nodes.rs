@@ -9,7 +9,7 @@ use std::path::Path;
 use rcgen::{CertificateParams, ExtendedKeyUsagePurpose, Issuer, KeyPair, SanType};
 use rustls::ClientConfig;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, pem::PemObject};
-use squorum_tls::{CertificateAuthority, NodeIdentity};
+use squorum_tls::{CertificateAuthority, ClusterSecrets, NodeIdentity};
 use time::OffsetDateTime;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, duplex};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
@@ -79,6 +79,39 @@ async fn reloading_rejects_a_certificate_from_another_ca() {
     }
     assert!(one.reload().is_err());
     assert_eq!(handshake(&one, two.client()).await.unwrap(), "hello");
+}
+
+/// Nodes connect if and only if they share a secret or a CA, whatever else each of them has.
+#[tokio::test]
+async fn nodes_connect_exactly_when_they_share_a_secret_or_a_ca() {
+    let directory = tempfile::tempdir().unwrap();
+    let authority = CertificateAuthority::open(directory.path(), OffsetDateTime::now_utc());
+    let issued = authority
+        .unwrap()
+        .issue("node", &[], OffsetDateTime::now_utc());
+    let certificates = issued.unwrap().directory;
+    let secrets = [(); 2].map(|()| ClusterSecrets::generate().unwrap());
+    let mut nodes = Vec::new();
+    for lines in [&[][..], &[0], &[1], &[0, 1], &[1, 0]] {
+        let file = directory.path().join("secret");
+        let text = String::from_iter(lines.iter().map(|line| secrets[*line].as_str()));
+        squorum_encryption::secret_file::write(&file, &text).unwrap();
+        let file = (!lines.is_empty()).then_some(&*file);
+        for own in [Some(&*certificates), None] {
+            if own.or(file).is_some() {
+                let node = NodeIdentity::from_sources(own, file).unwrap();
+                nodes.push((node, own.is_some(), lines));
+            }
+        }
+    }
+    for (server, server_has_ca, server_lines) in &nodes {
+        for (client, client_has_ca, client_lines) in &nodes {
+            let expected = *server_has_ca && *client_has_ca
+                || server_lines.iter().any(|line| client_lines.contains(line));
+            let connected = handshake(server, client.client()).await.is_ok();
+            assert_eq!(connected, expected, "{server_lines:?} {client_lines:?}");
+        }
+    }
 }
 
 #[test]
