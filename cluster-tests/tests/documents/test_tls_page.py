@@ -1,7 +1,6 @@
 """Runs the commands in docs/secure/tls.md as printed."""
 
 import re
-import tomllib
 
 import pytest
 
@@ -93,16 +92,20 @@ def on_each_machine(*scripts: str) -> str:
     return f'for each in 1 2 3; do\nmachine "$each"\n{script}\ndone'
 
 
+def settings_of(heading: str) -> str:
+    """Returns a command that appends the section's settings to a node's configuration."""
+    (block,) = (it for it in fenced(section("secure/tls.md", heading)) if it.language == "toml")
+    return f"cat >> /etc/squorum/squorum.toml <<EOF\n{block.text}EOF"
+
+
 @pytest.mark.parametrize("is_running", [True, False], ids=["running", "new"])
 def test_tls_on_three_nodes(run, is_running):
-    heading = "Enable TLS on a running cluster"
-    certificates, install, restart = tls(heading)
-    (settings,) = (
-        it.text for it in fenced(section("secure/tls.md", heading)) if it.language == "toml"
-    )
-    assert "cluster-tls-directory" in tomllib.loads(settings)
-    configure = on_each_machine(install, f"cat >> /etc/squorum/squorum.toml <<EOF\n{settings}EOF")
-    require = on_each_machine("echo 'require-tls = true' >> /etc/squorum/squorum.toml")
+    peers, clients = "Protect the connections between nodes", "Enable TLS on a running cluster"
+    secret, install_secret, plain_restart, new_secret, append, replace = tls(peers)
+    protect = on_each_machine(install_secret, settings_of(peers))
+    certificates, install, restart = tls(clients)
+    configure = on_each_machine(install, settings_of(clients))
+    require = on_each_machine("sed -i /require-tls/d /etc/squorum/squorum.toml")
     start = on_each_machine("systemctl start squorum")
     healthy = "until squorum status > /dev/null 2>&1; do sleep 0.2; done"
     (connect,) = tls("Connect over TLS")
@@ -110,9 +113,14 @@ def test_tls_on_three_nodes(run, is_running):
     wait = connect.replace("squorum status", healthy)
     if is_running:
         rolling = on_each_machine(restart)
-        rollout = (start, healthy, certificates, configure, rolling, wait, require, rolling)
+        rollout = (
+            *(start, healthy, secret, protect, on_each_machine(plain_restart)),
+            # The rotation overlaps with the next steps, whose restarts replace its waits.
+            *(new_secret, on_each_machine(append), certificates, configure, rolling),
+            *(on_each_machine(replace), wait, require, rolling),
+        )
     else:
-        rollout = (certificates, configure, require, start, wait)
+        rollout = (secret, protect, certificates, configure, require, start, wait)
     enable, shell, *_ = authentication("Enable authentication")
     output = run(
         MACHINES,

@@ -10,14 +10,18 @@ pytestmark = [pytest.mark.long("restarts twelve nodes"), pytest.mark.timeout(900
 NODES = 12
 
 
-def test_tls_becomes_required_after_a_rolling_restart(make_large_cluster, tmp_path):
+@pytest.mark.parametrize("has_secret", [False, True], ids=["certificates", "secret"])
+def test_tls_becomes_required_after_a_rolling_restart(make_large_cluster, tmp_path, has_secret):
     cluster = make_large_cluster(NODES)
     cluster.start()
     cluster.wait_until_settled()
     name = create_queue(cluster)
     through(cluster, 0, name).send("before")
     for index, node in enumerate(cluster.nodes):
-        keys.use_cluster_certificate(node, tmp_path / "tls", f"node{index}")
+        if has_secret:
+            node.use_cluster_secret()
+        else:
+            keys.use_cluster_certificate(node, tmp_path / "tls", f"node{index}")
         assert node.stop() == 0
         cluster.start_node(index)
     keys.wait_until_plain_connections_end(cluster)

@@ -16,6 +16,7 @@ from squorum_tests.machines import wire
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import CLUSTER_PORT, Cluster
 from squorum_tests.nodes.load import loading
+from squorum_tests.nodes.peer_port import answers_plainly
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
 from squorum_tests.sqs.queue import Queue
@@ -32,32 +33,20 @@ def give_certificates(cluster: Cluster, directory) -> None:
         cluster.start_node(index)
 
 
-def answers_plainly(cluster: Cluster, index: int) -> bool:
-    """Whether HTTP/2 without TLS is answered at the port between nodes."""
-    arguments = cluster.nodes[index].arguments
-    host, port = arguments[arguments.index("--cluster-listen") + 1].split(":")
-    with socket.create_connection((host, int(port)), timeout=10) as stream:
-        stream.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes(3) + b"\x04" + bytes(5))
-        try:
-            return stream.recv(1) != b""
-        except OSError:
-            return False
-
-
 def test_plain_connections_end_once_nobody_needs_them(cluster, tmp_path):
     queue = Queue(
         sqs := client.sqs_of_users(cluster.nodes[0].endpoint),
         sqs.create_queue(QueueName="jobs")["QueueUrl"],
     )
     queue.send("before")
-    assert answers_plainly(cluster, 1)
+    assert answers_plainly(cluster.nodes[1])
     # One of them comes back at another address.
     moved = cluster.nodes[2]
     before, after = (f"{moved.place.host}:{port}" for port in (CLUSTER_PORT, CLUSTER_PORT + 1))
     moved.arguments = tuple(after if given == before else given for given in moved.arguments)
     give_certificates(cluster, tmp_path / "tls")
     keys.wait_until_plain_connections_end(cluster)
-    assert not any(answers_plainly(cluster, index) for index in range(3))
+    assert not any(answers_plainly(node) for node in cluster.nodes)
     assert queue.receive_one()["Body"] == "before"
 
     # Who comes back needs his certificate from the first moment on.
@@ -83,9 +72,8 @@ def security_gaps(node) -> str:
     return str([it for it in node.status()["findings"] if it["code"] == "security-incomplete"])
 
 
-def test_status_reports_the_peer_port_only_if_it_is_open(node, closed_cluster):
+def test_status_does_not_report_a_peer_port_that_is_not_open(node):
     """The single node has no seeds, so it does not listen on the peer port."""
-    assert "peer port" in security_gaps(closed_cluster.nodes[0])
     assert "data directories" in security_gaps(node)
     assert "peer port" not in security_gaps(node)
 
@@ -174,8 +162,9 @@ def test_no_secret_can_be_read_on_the_wire(make_cluster, tmp_path):
         for node in cluster.nodes:
             assert client.of_service("sts", node.endpoint, ana).get_caller_identity()
     record = (tmp_path / "record").read_bytes()
-    # The id travels with the secret.
-    assert made["AccessKeyId"].encode() in record
+    # The ID travels with the secret, and only TLS hides it.
+    assert len(record) > 1000
+    assert made["AccessKeyId"].encode() not in record
     assert ana.secret.encode() not in record
     for node in cluster.nodes:
         for path in ("/metrics", "/status", "/queues", "/keys"):
@@ -291,6 +280,7 @@ def test_keys_and_certificates_change_under_load(
             "SQUORUM_TLS_CERTIFICATE": str(directory / f"node{index}/node.pem"),
             "SQUORUM_TLS_KEY": str(directory / f"node{index}/node-key.pem"),
             "SQUORUM_CLUSTER_TLS_DIRECTORY": str(directory / f"node{index}"),
+            "SQUORUM_REQUIRE_TLS": "false",
         }
         node.program = None
     restart_under_load(cluster, "http")
@@ -308,6 +298,6 @@ def test_keys_and_certificates_change_under_load(
             keys.wait_until_sealed(cluster.nodes[0], "two")
             assert cluster.nodes[1].admin_post("/keys", {"account": client.ACCOUNT})[0] == 200
     for node in cluster.nodes:
-        node.environment["SQUORUM_REQUIRE_TLS"] = "true"
+        del node.environment["SQUORUM_REQUIRE_TLS"]
     monkeypatch.setenv("AWS_CA_BUNDLE", str(directory / "ca.pem"))
     restart_under_load(cluster, "https")
