@@ -2,6 +2,7 @@
 
 import pytest
 
+from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.node import Node
 from squorum_tests.programs.resources import User
@@ -35,6 +36,7 @@ def shared_nodes(tmp_path_factory, web, function):
     arguments = (*function, "--push-allow", web.url, "--allowed-regions", ",".join(REGIONS))
     node = Node(tmp_path_factory.mktemp("shared"), arguments=arguments)
     node.found_closed()
+    keys.use_master_keys(node, "shared")
     with started(node) as nodes:
         yield nodes
 

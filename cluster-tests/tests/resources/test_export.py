@@ -42,7 +42,21 @@ def test_every_key_of_the_schema_is_applied_and_exported(user):
         del schema["definitions"][kind]
     keys = {(kind, key) for kind, it in schema["definitions"].items() for key in it["properties"]}
     used = {(name[0], key) for name, settings in declared.items() for key in settings}
-    assert keys ^ used == {("topic", "archive-policy"), ("subscription", "url")}
+    others = {("topic", "archive-policy"), ("topic", "data-protection-policy")}
+    assert keys ^ used == {*others, ("subscription", "url")}
+
+
+def test_an_open_node_keeps_a_data_protection_policy(make_node, tmp_path):
+    if access_keys.is_secured:
+        pytest.skip("a cluster with authentication rejects the policy")
+    (node := make_node()).start()
+    user = User(tmp_path, node.endpoint)
+    policy = {"Name": "none", "Version": "2021-06-01", "Statement": []}
+    file = json.dumps({"topics": {"events": {"data-protection-policy": policy}}})
+    user.apply(file)
+    assert user.apply(file) == []
+    exported = json.loads(user.export("-o", "json"))
+    assert exported["topics"]["events"]["data-protection-policy"] == policy
 
 
 def resources_of(file: dict) -> dict[tuple, dict]:

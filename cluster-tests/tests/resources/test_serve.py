@@ -5,6 +5,7 @@ import time
 
 import pytest
 
+from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import on_loopback
 from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.nodes.released import FIRST_RELEASE
@@ -27,6 +28,7 @@ def test_three_nodes_create_everything_once_before_they_are_ready(tmp_path, func
     try:
         for node in cluster.nodes:
             node.found_closed()
+            keys.use_master_keys(node, "one")
         cluster.start()
         user = User(tmp_path, cluster.nodes[0].endpoint, access_keys.ROOT)
         assert user.apply(EVERYTHING.read_text(), "--dry-run") == []

@@ -61,3 +61,10 @@ def test_apply_names_the_remedy(node, unique, tmp_path):
     done = user.try_apply(f"[queues.{unique()}]\nkms-master-key-id = 'alias/mine'")
     assert done.returncode != 0
     assert "--master-key-file" in done.stderr
+
+
+def test_a_resources_file_is_no_exception(make_node, tmp_path):
+    (file := tmp_path / "declared.toml").write_text("queues.jobs.kms-master-key-id = 'alias/mine'")
+    (node := make_node(arguments=("--resources", str(file)))).found_closed()
+    node.start()
+    wait_for(lambda: "Reason: The cluster has no master key" in str(node.status()["findings"]))

@@ -3,6 +3,7 @@
 //! A cluster without authentication protects nothing and accepts them, so that definitions from AWS
 //! work in tests. A value that is already stored can always be repeated or removed.
 
+use squorum_identities::AccessState;
 use squorum_pipeline::Call;
 
 pub(crate) const KMS_KEY: &str = "KmsMasterKeyId";
@@ -17,5 +18,7 @@ pub(crate) fn rejects_kms_key(call: &Call<'_>, stored: Option<&str>, new: Option
 
 /// Returns `true` if the request must not change an attribute that has no effect.
 pub(crate) fn rejects(call: &Call<'_>, stored: &str, new: &str) -> bool {
-    !new.is_empty() && new != stored && call.requester().is_enforced()
+    // The requester does not have this state if it is the node itself, for `serve --resources`.
+    let is_open = || (call.backend.access_now()).is_ok_and(|it| it.state != AccessState::Closed);
+    !new.is_empty() && new != stored && !is_open()
 }
