@@ -42,7 +42,8 @@ impl Account {
         let key = prepare(&*identities, [account].into())
             .await
             .unwrap()
-            .remove(0);
+            .pop()
+            .unwrap();
         enable_authentication(&*identities).await.unwrap();
         let pipeline = Arc::new(Pipeline::new(Arc::default(), AuditLog::disabled()));
         let entropy = Arc::new(CounterEntropy::default());
