@@ -32,7 +32,7 @@ class Row:
     before: Callable[[Node], object]
     step: Callable[[Node], object]
     is_secured: bool = True
-    probe: Callable[[Node], object] = lambda node: None
+    probe: Callable[[Node], object] = lambda _: None
 
 
 def setting(name: str, value: str) -> Callable[[Node], object]:
@@ -67,14 +67,14 @@ def sets_kms_key(node: Node) -> None:
 
 
 ROWS = {
-    "open": Row(lambda node: None, setting(ALLOW, "true"), is_secured=False),
+    "open": Row(lambda _: None, setting(ALLOW, "true"), is_secured=False),
     "certificate": Row(with_certificate, setting("SQUORUM_REQUIRE_TLS", "false")),
     "proxy": Row(
         behind_balancer, setting("SQUORUM_TRUSTED_PROXIES", "10.77.0.0/16"), probe=through_balancer
     ),
     "root-file": Row(root_file_mode(0o644), root_file_mode(0o600)),
     "kms": Row(
-        lambda node: None, lambda node: keys.use_master_keys(node, "one"), probe=sets_kms_key
+        lambda _: None, lambda node: keys.use_master_keys(node, "one"), probe=sets_kms_key
     ),
     "variable": Row(
         setting("SQUORUM_AUDIT_LOGS", "-"), lambda node: node.environment.pop("SQUORUM_AUDIT_LOGS")

@@ -1,5 +1,6 @@
-//! Holds the node's own settings about authentication against the state of its cluster.
+//! Compares the node's own settings for authentication with the state of its cluster.
 
+use std::error::Error;
 use std::time::Duration;
 
 use squorum_identities::{AccessState, CredentialError, Identities, RootKey, install_root_keys};
@@ -33,19 +34,23 @@ impl AuthenticationSettings {
         if self.required.is_some() || self.root_keys.is_empty() {
             return;
         }
-        let (gateway, mut logged) = (&**running.node.gateway(), String::new());
-        while running.node.access() == AccessState::Open {
-            if running.node.health().ready {
-                match install_root_keys(gateway, &self.root_keys).await {
+        let (node, mut logged) = (&running.node, String::new());
+        let install = async || -> Result<_, Box<dyn Error + Send + Sync>> {
+            node.administration.close_peer_port().await?;
+            Ok(install_root_keys(&**node.gateway(), &self.root_keys).await?)
+        };
+        while node.access() == AccessState::Open {
+            if node.health().ready {
+                match install().await.map_err(|error| error.to_string()) {
                     Ok(keys) if keys.is_empty() => {}
                     Ok(_) => tracing::warn!(
                         "installed the keys of the root credentials file, but any credentials work \
                          until you run `squorum secure`"
                     ),
-                    Err(error) if error.to_string() == logged => {}
+                    Err(error) if error == logged => {}
                     Err(error) => {
-                        logged = error.to_string();
-                        tracing::warn!(%error, "cannot install the keys of the root credentials file yet");
+                        tracing::warn!(error, "cannot install the root credentials yet");
+                        logged = error;
                     }
                 }
             }

@@ -515,7 +515,8 @@ finding_kinds! {
         severities: [Warning],
         meaning: "The trust policy of a role accepts the tokens of an OpenID Connect issuer without \
             a condition on their subject, so anyone who can obtain a token from that issuer can \
-            assume the role.",
+            assume the role. If the issuer is public and no other claim identifies the customer, \
+            the role rejects its tokens instead.",
         action: "Add a condition on the issuer's `sub` key to the trust policy.",
         page: ("Web identity", "secure/web-identity.md"),
     }
@@ -530,10 +531,11 @@ finding_kinds! {
     MappingOwnerRemoved {
         code: "mapping-owner-removed",
         severities: [Info, Warning],
-        meaning: "The user or role that owns an event source mapping no longer exists. The mapping \
-            has stopped, and its messages wait in the queue. If the owner was removed before the \
-            upgrade to version 0.5.0, the mapping still runs and the finding is informational.",
-        action: "Update the mapping with another identity, which takes it over, or delete it.",
+        meaning: "The user or role that owns an event source mapping no longer exists or has no \
+            policies. The mapping has stopped, and its messages wait in the queue. If the owner was \
+            removed before the upgrade to version 0.5.0 was finished, the mapping still runs and \
+            the finding is informational.",
+        action: "Take the mapping over with `squorum function resume`, or delete it.",
         page: ("Functions", "develop/functions.md"),
     }
     CertificateExpiring {

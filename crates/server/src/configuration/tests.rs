@@ -38,6 +38,7 @@ fn flags_override_the_file() {
     assert!(error.contains("--advertise"), "{error}");
     let advertised = ServeArguments {
         advertise: Some("a:9326".to_owned()),
+        allow_unauthenticated: Some(true),
         ..everywhere
     };
     assert_eq!(advertised.resolve().unwrap().advertise, "a:9326");
