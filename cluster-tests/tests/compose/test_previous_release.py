@@ -39,8 +39,16 @@ def connector(start_output: str):
     )
 
 
-@pytest.mark.parametrize("secure", ["", "1"], ids=["open", "secured"])
-def test_upgrade_and_rollback(tmp_path, image, previous_image, secure):
+def enable_authentication(cluster) -> str:
+    """Returns the root key as variables."""
+    printed = cluster.compose("exec", "-T", "node1", "squorum", "secure")
+    pairs = re.findall(r"(aws_\w+) = (\S+)", printed)
+    return " ".join(f"{name.upper()}={value}" for name, value in pairs)
+
+
+@pytest.mark.parametrize("kind", ["open", "secured", "secured-later"])
+def test_upgrade_and_rollback(tmp_path, image, previous_image, kind):
+    secure = "1" if kind == "secured" else ""
     checkout = tmp_path / "checkout"
     checkout.mkdir()
     archive = tmp_path / "previous.tar"
@@ -53,7 +61,8 @@ def test_upgrade_and_rollback(tmp_path, image, previous_image, secure):
     check_out_previous()
     with ComposeCluster(tmp_path, previous_image, checkout / "scripts", SECURE=secure) as cluster:
         cluster.start()
-        nodes, connect = cluster.containers, connector(cluster.start_output)
+        key = enable_authentication(cluster) if kind == "secured-later" else ""
+        nodes, connect = cluster.containers, connector(f"{cluster.start_output} {key}")
         url = connect(nodes[0].endpoint).create_queue(QueueName="kept")["QueueUrl"]
         connect(nodes[0].endpoint).send_message(QueueUrl=url, MessageBody="kept")
 
