@@ -198,6 +198,15 @@ def test_a_wrong_secret_never_falls_back_to_plaintext(start_cluster):
     cluster.wait_until_well()
 
 
+@pytest.mark.long("waits until the node finds itself cut off")
+def test_a_member_with_a_wrong_secret_says_why_it_is_not_ready(start_cluster):
+    node = start_cluster(3, Node.found_closed).nodes[2]
+    assert node.stop() == 0
+    node.use_cluster_secret(OTHER_SECRET)
+    node.spawn()
+    eventually(lambda: "a different cluster secret" in node.admin_get("/health/ready")[1])
+
+
 @pytest.mark.long("restarts three nodes under load")
 def test_the_secret_is_rotated_under_load(make_cluster, make_node):
     cluster = secured(make_cluster())

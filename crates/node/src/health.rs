@@ -46,6 +46,13 @@ impl Health {
 }
 
 impl Node {
+    /// Describes a failed TLS handshake that keeps this node from reaching another one.
+    fn handshake_problem(&self) -> Option<String> {
+        let mut failures = self.peer_tls.as_ref()?.failed_handshakes().into_iter();
+        let (address, failure) = failures.find(|(_, failure)| !failure.fell_back)?;
+        Some(format!("cannot connect to {address}: {}", failure.reason))
+    }
+
     /// Returns whether the node is ready to serve reads and writes and, if it is not, the reason.
     pub fn health(&self) -> Health {
         let Node {
@@ -87,6 +94,7 @@ impl Node {
         if members.view.is_cut_off() {
             let rejection = members.incarnations.admissions.rejection();
             let reason = rejection
+                .or_else(|| self.handshake_problem())
                 .unwrap_or_else(|| "this node cannot reach a majority of the cluster".to_owned());
             return Health::not_ready(reason);
         }
