@@ -113,7 +113,7 @@ class Release:
 
     def delete(self) -> None:
         self.shell(
-            "helm uninstall squorum --ignore-not-found\n"
+            "helm uninstall squorum --ignore-not-found --wait\n"
             "kubectl delete jobs,pods,pvc,secrets,events --all --grace-period 1\n"
             "kubectl uncordon --selector kubernetes.io/hostname"
         )
