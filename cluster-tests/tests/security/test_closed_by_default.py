@@ -69,6 +69,7 @@ def test_root_credentials_stop_an_open_node_until_it_is_secured(own_node):
         status = cluster.command(0, "status", *owner)
         assert status.returncode != 0
         assert "squorum secure" in status.stdout + status.stderr
+        assert "network" not in status.stdout
 
     # The file's key becomes the root key, and only the other account gets a new one.
     roots = root_keys(secure(cluster))
@@ -99,6 +100,8 @@ def test_with_consent_the_keys_are_installed_but_not_required(own_node):
 
 def test_a_file_does_not_revive_a_key_in_a_cluster_that_has_others(own_node):
     secure(Cluster([own_node]))
+    repeated = Cluster([own_node]).command(0, "secure", "--data-dir", str(own_node.data_dir))
+    assert "--new-root-key" in repeated.stderr
     assert own_node.stop() == 0
     file = access_keys.write(own_node.directory / "root", ROOT)
     own_node.environment |= {ROOT_FILE: str(file), ALLOW: "true"}

@@ -67,6 +67,7 @@ class Commands:
 def commands(make_node, tmp_path):
     """For a node that was founded closed."""
     keys = tmp_path / "root-credentials"
+    keys.touch(0o600)
     keys.write_text(
         f"[default]\naws_access_key_id = {ROOT[0]}\naws_secret_access_key = {ROOT[1]}\n"
     )

@@ -22,7 +22,12 @@ impl RootKeys {
     ///
     /// An operator may remove the file once the cluster has its keys, so the inner error stops only a
     /// node that has yet to create its cluster. A file that other users can read stops any node.
-    pub(crate) async fn at_startup(file: &Path) -> anyhow::Result<anyhow::Result<RootKeys>> {
+    pub(crate) async fn at_startup(
+        file: Option<&Path>,
+    ) -> anyhow::Result<Option<anyhow::Result<RootKeys>>> {
+        let Some(file) = file else {
+            return Ok(None);
+        };
         let read = RootKeys::read(file).await;
         match read {
             Err(error) if matches!(error.downcast_ref(), Some(MasterKeyError::Readable { .. })) => {
@@ -35,7 +40,7 @@ impl RootKeys {
             }
             _ => {}
         }
-        Ok(read)
+        Ok(Some(read))
     }
 
     /// Fails if the file could not be read and `store` does not belong to a cluster yet.

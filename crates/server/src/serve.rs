@@ -114,10 +114,7 @@ async fn serve(
     raft: &Runtime,
 ) -> anyhow::Result<()> {
     let declared = Declared::open(configuration)?;
-    let root_keys = match &configuration.root_credentials_file {
-        Some(file) => Some(RootKeys::at_startup(file).await?),
-        None => None,
-    };
+    let root_keys = RootKeys::at_startup(configuration.root_credentials_file.as_deref()).await?;
     let (options, authentication) = access_settings(configuration, root_keys.as_ref())?;
     let stop = watch_signals()?;
     let (running_sender, running_receiver) = watch::channel(None);

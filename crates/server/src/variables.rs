@@ -68,21 +68,25 @@ fn unknown_among(
     Ok(unknown.into_iter().collect())
 }
 
-/// Returns the setting that `name` misspells. Another case, or a missing `_FILE` or `_DIRECTORY`, is
-/// a misspelling too.
+/// Returns the setting that `name` misspells or abbreviates, whatever its case and its suffix.
 fn intended<'a>(name: &str, settings: &[&'a str]) -> Option<&'a str> {
     let name = name.to_ascii_uppercase();
     if !name.starts_with(PREFIX) && name.len() < DISTINCTIVE_LENGTH {
         return None;
     }
-    let edits = |setting: &str| {
-        let stem = setting
-            .trim_end_matches("_FILE")
-            .trim_end_matches("_DIRECTORY");
-        osa_distance(&name, setting).min(osa_distance(&name, stem))
+    let stem = without_suffix(&name);
+    let has_several_words = stem.matches('_').count() > 1;
+    let edits = |setting: &str| match has_several_words && setting.starts_with(stem) {
+        true => 0,
+        false => osa_distance(&name, setting).min(osa_distance(stem, without_suffix(setting))),
     };
     let nearest = settings.iter().copied().min_by_key(|it| edits(it));
     nearest.filter(|it| edits(it) <= EDITS_MAX)
+}
+
+fn without_suffix(name: &str) -> &str {
+    let mut suffixes = ["_FILE", "_DIRECTORY", "_PATH"].into_iter();
+    (suffixes.find_map(|it| name.strip_suffix(it))).unwrap_or(name)
 }
 
 fn collect(command: &Command, known: &mut BTreeSet<OsString>) {
@@ -139,6 +143,7 @@ mod tests {
         let command = Cli::command();
         for setting in ["SQUORUM_ROOT_CREDENTIALS_FILE", "SQUORUM_REQUIRE_TLS"] {
             let mut mistakes = vec![setting.to_lowercase(), setting.replace("_FILE", "") + "X"];
+            mistakes.extend([setting[..17].to_owned(), format!("{}_PATH", &setting[..17])]);
             for at in 0..setting.len() {
                 let (before, after) = setting.split_at(at);
                 mistakes.push(format!("{before}{}", &after[1..]));

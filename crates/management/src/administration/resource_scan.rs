@@ -14,10 +14,13 @@ const WAIT_MAX: Duration = Duration::from_millis(250);
 /// The pause after a scan is this many times as long as the scan, which limits its share of the CPU.
 const PAUSE_FACTOR: u32 = 20;
 
+/// The log index that a scan covered, and the end of its pause.
+type Scanned = (Option<u64>, Instant);
+
 #[derive(Debug, Default)]
 pub(crate) struct ResourceScan {
-    /// The log index that the last scan covered, and the end of its pause. A scan holds this lock.
-    last: Arc<tokio::sync::Mutex<Option<(Option<u64>, Instant)>>>,
+    /// A scan holds this lock.
+    last: Arc<tokio::sync::Mutex<Option<Scanned>>>,
     findings: parking_lot::Mutex<Vec<Finding>>,
 }
 

@@ -36,8 +36,8 @@ pub enum ClusterSecretError {
     Write { path: PathBuf, error: io::Error },
     #[error(
         "line {line} of {} is not a cluster secret, which is {SECRET_BYTES} random bytes in \
-         base64. A passphrase could be guessed, so create a new file with `squorum \
-         cluster-secret FILE`",
+         base64. If you have appended one, check that it has its own line and that the file is in \
+         UTF-8. A passphrase is not accepted, so create a secret with `squorum cluster-secret FILE`",
         path.display()
     )]
     Line { path: PathBuf, line: usize },

@@ -576,10 +576,6 @@ pub(crate) struct ServeArguments {
     pub(super) accept_loss: bool,
 }
 
-fn either(given: Vec<String>, other: Vec<String>) -> Vec<String> {
-    if given.is_empty() { other } else { given }
-}
-
 impl ServeArguments {
     /// Trims the items of every list and removes empty items, which scripts often generate.
     pub(super) fn remove_empty_items(&mut self) {
@@ -617,79 +613,35 @@ impl ServeArguments {
 
     /// Merges in the settings from the configuration file. Values in `self` take precedence.
     pub(super) fn or(self, file: ServeArguments) -> ServeArguments {
-        ServeArguments {
-            config: self.config,
-            data_dir: self.data_dir.or(file.data_dir),
-            name: self.name.or(file.name),
-            listen: either(self.listen, file.listen),
-            network: either(self.network, file.network),
-            proxy_protocol: either(self.proxy_protocol, file.proxy_protocol),
-            trusted_proxies: either(self.trusted_proxies, file.trusted_proxies),
-            admin_listen: self.admin_listen.or(file.admin_listen),
-            console: self.console.or(file.console),
-            log_format: self.log_format.or(file.log_format),
-            tls_certificate: self.tls_certificate.or(file.tls_certificate),
-            tls_key: self.tls_key.or(file.tls_key),
-            require_tls: self.require_tls.or(file.require_tls),
-            allow_unauthenticated: self.allow_unauthenticated.or(file.allow_unauthenticated),
-            allowed_hosts: either(self.allowed_hosts, file.allowed_hosts),
-            allow_unsigned_unsubscribe: self
-                .allow_unsigned_unsubscribe
-                .or(file.allow_unsigned_unsubscribe),
-            master_key_file: self.master_key_file.or(file.master_key_file),
-            kms_endpoint: self.kms_endpoint.or(file.kms_endpoint),
-            kms_key: self.kms_key.or(file.kms_key),
-            function: either(self.function, file.function),
-            functions: file.functions,
-            push_allow: either(self.push_allow, file.push_allow),
-            cluster_listen: self.cluster_listen.or(file.cluster_listen),
-            cluster_secret_file: self.cluster_secret_file.or(file.cluster_secret_file),
-            cluster_tls_directory: self.cluster_tls_directory.or(file.cluster_tls_directory),
-            advertise: self.advertise.or(file.advertise),
-            seeds: either(self.seeds, file.seeds),
-            audit_log: self.audit_log.or(file.audit_log),
-            resources: self.resources.or(file.resources),
-            root_credentials_file: self.root_credentials_file.or(file.root_credentials_file),
-            oidc_issuers: either(self.oidc_issuers, file.oidc_issuers),
-            oidc: file.oidc,
-            oidc_kubernetes: self.oidc_kubernetes.or(file.oidc_kubernetes),
-            oidc_audiences: either(self.oidc_audiences, file.oidc_audiences),
-            public_url: self.public_url.or(file.public_url),
-            shards: self.shards.or(file.shards),
-            replication_factor: self.replication_factor.or(file.replication_factor),
-            max_round_trip_ms: self.max_round_trip_ms.or(file.max_round_trip_ms),
-            stop_wait_seconds: self.stop_wait_seconds.or(file.stop_wait_seconds),
-            replace_after: self.replace_after.or(file.replace_after),
-            zone: self.zone.or(file.zone),
-            memtable_mib: self.memtable_mib.or(file.memtable_mib),
-            block_cache_mib: self.block_cache_mib.or(file.block_cache_mib),
-            log_tail_mib: self.log_tail_mib.or(file.log_tail_mib),
-            checkpoint_mib: self.checkpoint_mib.or(file.checkpoint_mib),
-            log_retention_mib: self.log_retention_mib.or(file.log_retention_mib),
-            snapshot_mib_per_second: self
-                .snapshot_mib_per_second
-                .or(file.snapshot_mib_per_second),
-            allowed_regions: either(self.allowed_regions, file.allowed_regions),
-            max_queues_per_account: self.max_queues_per_account.or(file.max_queues_per_account),
-            max_topics_per_account: self.max_topics_per_account.or(file.max_topics_per_account),
-            max_stored_mib_per_account: self
-                .max_stored_mib_per_account
-                .or(file.max_stored_mib_per_account),
-            max_metadata_mib_per_account: (self.max_metadata_mib_per_account)
-                .or(file.max_metadata_mib_per_account),
-            quota_overrides: either(self.quota_overrides, file.quota_overrides),
-            max_requests_per_second: self
-                .max_requests_per_second
-                .or(file.max_requests_per_second),
-            max_connections_per_address: self
-                .max_connections_per_address
-                .or(file.max_connections_per_address),
-            connection_memory_mib: self.connection_memory_mib.or(file.connection_memory_mib),
-            immediate_recreate_and_purge: self
-                .immediate_recreate_and_purge
-                .or(file.immediate_recreate_and_purge),
-            auto_create_queues: self.auto_create_queues.or(file.auto_create_queues),
-            accept_loss: self.accept_loss,
+        macro_rules! merge {
+            (values: [$($value:ident),+] lists: [$($list:ident),+]) => {
+                ServeArguments {
+                    config: self.config,
+                    accept_loss: self.accept_loss,
+                    functions: file.functions,
+                    oidc: file.oidc,
+                    $($value: self.$value.or(file.$value),)+
+                    $($list: if self.$list.is_empty() { file.$list } else { self.$list },)+
+                }
+            };
+        }
+        merge! {
+            values: [
+                data_dir, name, admin_listen, console, log_format, tls_certificate, tls_key,
+                require_tls, allow_unauthenticated, allow_unsigned_unsubscribe, master_key_file,
+                kms_endpoint, kms_key, cluster_listen, cluster_secret_file, cluster_tls_directory,
+                advertise, audit_log, resources, root_credentials_file, oidc_kubernetes, public_url,
+                shards, replication_factor, max_round_trip_ms, stop_wait_seconds, replace_after,
+                zone, memtable_mib, block_cache_mib, log_tail_mib, checkpoint_mib,
+                log_retention_mib, snapshot_mib_per_second, max_queues_per_account,
+                max_topics_per_account, max_stored_mib_per_account, max_metadata_mib_per_account,
+                max_requests_per_second, max_connections_per_address, connection_memory_mib,
+                immediate_recreate_and_purge, auto_create_queues
+            ]
+            lists: [
+                listen, network, proxy_protocol, trusted_proxies, allowed_hosts, function,
+                push_allow, seeds, oidc_issuers, oidc_audiences, allowed_regions, quota_overrides
+            ]
         }
     }
 }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, bail, ensure};
 use serde::Deserialize;
 use squorum_aws_client::variable;
-use squorum_functions::mask_secrets;
+use squorum_functions::mask_query;
 use squorum_oidc::{Issuer, KeySource, Url, Verifier};
 
 use super::ServeArguments;
@@ -42,7 +42,7 @@ impl ServeArguments {
             tables.entry(issuer.clone()).or_default();
         }
         let issuers = tables.into_iter().map(|(issuer, table)| {
-            let context = format!("invalid OIDC issuer \"{}\"", mask_secrets(&issuer));
+            let context = format!("invalid OIDC issuer \"{}\"", mask_query(&issuer));
             table.resolve(issuer, &audiences).context(context)
         });
         Ok(OidcSettings {

@@ -11,8 +11,9 @@ use squorum_pipeline::AuthenticationRequired;
 
 use super::Configuration;
 
-const CLUSTER_SECRET: &str = "run `squorum cluster-secret FILE` once, copy the file to every node \
-    and set --cluster-secret-file (SQUORUM_CLUSTER_SECRET_FILE)";
+const CLUSTER_SECRET: &str = "set --cluster-secret-file (SQUORUM_CLUSTER_SECRET_FILE) to a copy of \
+    the other nodes' file, or if they have none, run `squorum cluster-secret FILE` once and copy the \
+    file to every node";
 
 fn is_beyond_loopback(address: &SocketAddr) -> bool {
     !address.ip().to_canonical().is_loopback()
@@ -68,7 +69,7 @@ impl Configuration {
         anyhow::ensure!(
             self.allow_unauthenticated || !is_beyond_loopback(&self.cluster_listen),
             "anyone who can reach the peer port at {} could read and change all data; \
-             {CLUSTER_SECRET}, or accept this in a cluster without access keys with \
+             {CLUSTER_SECRET}. Only a cluster without access keys can instead accept this with \
              --allow-unauthenticated (SQUORUM_ALLOW_UNAUTHENTICATED=true)",
             self.cluster_listen
         );

@@ -93,6 +93,8 @@ impl Configuration {
         let factor = self.replication_factor.map(|it| it.get().to_string());
         let round_trip_ms = self.time_limits.max_round_trip_ms();
         let snapshot_rate = mib(self.snapshot_bytes_per_second);
+        let is_open = self.allow_unauthenticated.to_string();
+        let unsubscribe = self.allow_unsigned_unsubscribe.to_string();
         vec![
             ("data-dir", self.data_dir.display().to_string()),
             ("name", self.name.clone()),
@@ -107,15 +109,9 @@ impl Configuration {
             ("tls-certificate", file(&certificate)),
             ("tls-key", file(&key)),
             ("require-tls", self.require_tls.to_string()),
-            (
-                "allow-unauthenticated",
-                self.allow_unauthenticated.to_string(),
-            ),
+            ("allow-unauthenticated", is_open),
             ("allowed-hosts", self.allowed_hosts.join(",")),
-            (
-                "allow-unsigned-unsubscribe",
-                self.allow_unsigned_unsubscribe.to_string(),
-            ),
+            ("allow-unsigned-unsubscribe", unsubscribe),
             ("master-key-file", file(&self.master_key_file)),
             ("kms-endpoint", kms_endpoint),
             ("kms-key", kms_key),

@@ -7,7 +7,8 @@ use std::time::Duration;
 use anyhow::{Context, ensure};
 use serde::Deserialize;
 use squorum_functions::{
-    AllowedPrefix, EndpointUrl, Format, FunctionArn, FunctionSettings, PushSettings, mask_secrets,
+    AllowedPrefix, EndpointUrl, Format, FunctionArn, FunctionSettings, PushSettings, mask_query,
+    mask_secrets,
 };
 use squorum_types::{AccountId, Region};
 
@@ -61,7 +62,7 @@ impl ServeArguments {
             ))
         });
         let allowed = self.push_allow.iter().map(|prefix| {
-            let context = || format!("invalid value \"{}\" for push-allow", mask_secrets(prefix));
+            let context = || format!("invalid value \"{}\" for push-allow", mask_query(prefix));
             AllowedPrefix::parse(prefix).with_context(context)
         });
         Ok(PushSettings {

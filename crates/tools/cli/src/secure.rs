@@ -124,6 +124,11 @@ fn secure(arguments: &SecureArguments) -> Result<String, RequestError> {
                  --new-root-key`"
             ))
         })?;
+    } else {
+        complain(
+            "The cluster already has root access keys, so none is printed. If you have lost them, \
+             run `squorum secure --new-root-key`.",
+        );
     }
     if should_grant {
         grant(&admin).map_err(|error| {

@@ -153,6 +153,10 @@ fn unverified_report(
     reason: &str,
 ) -> (String, Condition) {
     let (kind, advice) = match quorum::means_lost(reason) {
+        _ if reason.contains("`squorum secure`") => (
+            FindingKind::AuthenticationRequired,
+            "Run `squorum secure` on the node's machine.",
+        ),
         true => (
             FindingKind::NoQuorum,
             "Start the members that are down with their data directories, or restore network \
@@ -166,8 +170,7 @@ fn unverified_report(
     let finding = Finding::new(
         kind,
         reason,
-        "The node cannot serve requests. It cannot confirm that your access key is still valid \
-         either, so it reports no details.",
+        "The node cannot serve requests. It cannot verify who you are either, so it reports no details.",
         format!(
             "{advice} For the full status, run this command on a node itself, with \
              SQUORUM_DATA_DIR set to its data directory and localhost as the host of --admin."
