@@ -52,6 +52,10 @@ x-environment: &environment
   SQUORUM_CLUSTER_SECRET_FILE: /run/squorum/cluster-secret
   # Until `squorum secure` is run, any credentials work. Do not publish the ports beyond loopback before then.
   SQUORUM_ALLOW_UNAUTHENTICATED: "true"
+  # A web page whose own name resolves to loopback must not be able to use the published ports.
+  SQUORUM_ALLOWED_HOSTS: "squorum,node1,node2,node3,host.docker.internal,\
+    ${COMPOSE_PROJECT_NAME:-squorum}-node1,${COMPOSE_PROJECT_NAME:-squorum}-node2,\
+    ${COMPOSE_PROJECT_NAME:-squorum}-node3,${SQUORUM_ALLOWED_HOSTS:-}"
 
 services:
   # Creates the secret that protects the traffic between nodes, unless it exists, and exits.

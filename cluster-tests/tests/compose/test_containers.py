@@ -13,6 +13,7 @@ import pytest
 from squorum_tests.nodes import docker
 from squorum_tests.nodes.cluster import CLUSTER_PORT
 from squorum_tests.sqs import client
+from squorum_tests.sqs.signatures import Request
 
 USER = "10001"
 # What an engine puts into every container, and what it mounts over.
@@ -52,6 +53,13 @@ def test_image_holds_the_binary_and_its_libraries_only(image, tmp_path):
     assert strangers == ["usr/share/doc/squorum/THIRD-PARTY-LICENSES"]
     assert members["usr/local/bin/squorum"].mode & 0o111
     assert (data_dir.uid, data_dir.gid) == (int(USER), int(USER))
+
+
+def test_a_web_page_cannot_use_its_own_name(cluster):
+    node = cluster.nodes[0]
+    request = Request("GET", f"{node.place.host}:{node.port}", query=(("Action", "ListQueues"),))
+    statuses = [request.having(host=it).send().status for it in ("evil.example", "squorum:9324")]
+    assert statuses == [403, 200]
 
 
 def test_processes_have_no_rights(cluster):
