@@ -270,12 +270,13 @@ def test_a_restore_keeps_the_targets_requirement(start_node, repository, source)
 
 
 @pytest.mark.long("restores a backup")
-def test_a_node_stops_when_a_restore_gives_it_keys(start_node, repository):
+def test_a_backup_with_keys_needs_a_protected_peer_port(start_node, repository):
     repository.create(start_node(Node.found_closed))
     node = start_node(with_seeds)
-    repository.run("restore", node=node)
-    assert node.process.wait(60) == 1
-    assert "has access keys" in node.log_tail(1)
+    refused = repository.run("restore", node=node)
+    assert (refused.returncode, "squorum cluster-secret" in refused.stderr) == (1, True)
+    assert node.stop() == 0
     node.use_cluster_secret()
     node.start()
+    assert repository.run("restore", node=node).returncode == 0
     assert client.of_service("sts", node.endpoint, ROOT).get_caller_identity()

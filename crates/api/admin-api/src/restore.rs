@@ -76,6 +76,9 @@ pub struct BackupDescription {
     pub wrapped_keys: Vec<WrappedMasterKey>,
     /// The cluster ID in the KMS encryption context of the wrapped keys.
     pub kms_cluster_id: String,
+    /// Whether the backup has access keys, which a cluster accepts only if its peer ports are protected.
+    #[serde(default)]
+    pub has_access_keys: bool,
 }
 
 /// A master key that a KMS has encrypted.

@@ -44,6 +44,12 @@ pub(crate) async fn step(
 }
 
 async fn run_step(node: Arc<ManagedNode>, step: RestoreStep) -> Result<Response, BackupError> {
+    if let RestoreStep::Begin { backup } = &step
+        && backup.has_access_keys
+        && let Err(error) = node.administration.close_peer_port().await
+    {
+        return Ok(super::nodes::reject(&node, &error));
+    }
     Ok(match step {
         RestoreStep::Begin { backup } => match plan(backup) {
             Some(plan) => {

@@ -241,6 +241,7 @@ fn describe(id: &BackupId, manifest: &Manifest, outline: &Outline) -> BackupDesc
         master_keys: outline.keys.names.iter().cloned().collect(),
         wrapped_keys: wrapped_keys.collect(),
         kms_cluster_id: outline.keys.kms_cluster_id.to_string(),
+        has_access_keys: outline.has_authentication,
     }
 }
 
