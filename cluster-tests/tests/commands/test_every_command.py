@@ -33,6 +33,7 @@ LOCAL = {
 # Commands that run a node or a step of its pod, or that print a script or a page.
 WITHOUT_DATA = {
     "completions",
+    "kubernetes create-secrets",
     "kubernetes prepare-stop",
     "kubernetes resize",
     "kubernetes serve",
