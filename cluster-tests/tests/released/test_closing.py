@@ -73,9 +73,7 @@ ROWS = {
         behind_balancer, setting("SQUORUM_TRUSTED_PROXIES", "10.77.0.0/16"), probe=through_balancer
     ),
     "root-file": Row(root_file_mode(0o644), root_file_mode(0o600)),
-    "kms": Row(
-        lambda _: None, lambda node: keys.use_master_keys(node, "one"), probe=sets_kms_key
-    ),
+    "kms": Row(lambda _: None, lambda node: keys.use_master_keys(node, "one"), probe=sets_kms_key),
     "variable": Row(
         setting("SQUORUM_AUDIT_LOGS", "-"), lambda node: node.environment.pop("SQUORUM_AUDIT_LOGS")
     ),
