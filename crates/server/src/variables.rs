@@ -81,7 +81,8 @@ fn intended<'a>(name: &str, settings: &[&'a str]) -> Option<&'a str> {
         false => osa_distance(&name, setting).min(osa_distance(stem, without_suffix(setting))),
     };
     let nearest = settings.iter().copied().min_by_key(|it| edits(it));
-    nearest.filter(|it| edits(it) <= EDITS_MAX)
+    // Two edits would turn a name of four letters, such as ZONE, into too many other words.
+    nearest.filter(|it| edits(it) <= EDITS_MAX.min((it.len() - PREFIX.len() - 1) / 2))
 }
 
 fn without_suffix(name: &str) -> &str {
