@@ -139,9 +139,12 @@ def test_access_keys_authorize_the_commands(start_node, secured, repository):
 
 
 def test_the_backup_determines_whether_authentication_is_enabled(start_node, secured, repository):
+    def consenting(node):
+        node.environment["SQUORUM_ALLOW_UNAUTHENTICATED"] = "true"
+
     for source, target, code in (
         (start_node(secured), start_node(), "InvalidClientTokenId"),
-        (start_node(), start_node(secured), None),
+        (start_node(), start_node(secured, consenting), None),
     ):
         new_queue(source, "jobs").send("restored")
         chosen = ("--id", repository.create_id(source))

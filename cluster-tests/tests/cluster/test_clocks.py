@@ -39,7 +39,7 @@ def clocks(make_cluster):
         clocks = [WallClock(node.directory / "clock") for node in cluster.nodes]
         for node, clock, seconds in zip(cluster.nodes, clocks, ahead_seconds, strict=True):
             clock.set(seconds)
-            node.environment = clock.environment
+            node.environment |= clock.environment
         cluster.start()
         return cluster, clocks
 

@@ -74,7 +74,7 @@ def test_a_node_with_a_bad_sector_comes_back_without_its_data(cluster):
     queue, node = send(cluster), cluster.nodes[1]
     former = identity(node)
     sector = BadSector(node.directory)
-    node.environment = sector.environment
+    node.environment |= sector.environment
     node.expected_errors.append(PUT_AWAY)
     node.kill()
     sector.strike(newest_segment(node))
@@ -88,7 +88,7 @@ def test_a_node_whose_disk_can_be_read_again_has_its_data(cluster):
     queue, node = send(cluster), cluster.nodes[1]
     former = identity(node)
     sector = BadSector(node.directory)
-    node.environment = sector.environment
+    node.environment |= sector.environment
     cluster.kill(1, 2)
     sector.strike(newest_segment(node))
     node.spawn()

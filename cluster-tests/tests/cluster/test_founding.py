@@ -81,6 +81,7 @@ def test_second_process_on_a_data_directory_is_refused(cluster):
         command[command.index(flag) + 1] = f"127.0.0.1:{port}"
     for flag in ("--cluster-listen", "--advertise"):
         command[command.index(flag) + 1] = f"{other.place.host}:19326"
+    command.append("--allow-unauthenticated")
     second = subprocess.run(
         command, capture_output=True, text=True, timeout=REFUSAL_DEADLINE_SECONDS
     )

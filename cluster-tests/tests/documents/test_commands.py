@@ -17,7 +17,7 @@ import pytest
 
 from squorum_tests.machines import network
 from squorum_tests.marks import marked
-from squorum_tests.nodes.node import ERROR_LINE, binary
+from squorum_tests.nodes.node import CLUSTER_SECRET, ERROR_LINE, binary
 from squorum_tests.programs import clients
 from squorum_tests.programs.documents import blocks, commands, fenced, shown, split_commands
 from squorum_tests.repository import ROOT
@@ -326,9 +326,18 @@ def test_migration_from_emulators(tmp_path, environment):
     assert sent.count("MessageId") == len(urls)
 
 
+def serve_without_keys(directory: Path) -> str:
+    """Returns the command for a seed. test_systemd_page.py covers the step that secures it."""
+    secret = directory / "cluster-secret"
+    secret.touch(0o600)
+    secret.write_text(CLUSTER_SECRET)
+    command = shown(CLUSTERS, "squorum serve").replace(" cluster-secret", f" {secret}")
+    return f"{command} --allow-unauthenticated"
+
+
 @pytest.mark.documented("squorum serve", "squorum bench send")
 def test_three_nodes_without_containers(tmp_path, environment):
-    serve = shown(CLUSTERS, "squorum serve")
+    serve = serve_without_keys(tmp_path)
     bench = f"{shown('README.md', 'squorum bench send')} --warm-up 0s --duration 500ms"
     with network.Network(3) as machines, contextlib.ExitStack() as running:
         nodes = []
@@ -348,7 +357,7 @@ def test_three_nodes_without_containers(tmp_path, environment):
 
 @pytest.mark.documented("squorum node replace")
 def test_a_node_whose_disk_is_lost_is_replaced(tmp_path, environment):
-    serve = shown(CLUSTERS, "squorum serve")
+    serve = serve_without_keys(tmp_path)
     replace = shown("docs/operate/nodes.md", "squorum node replace")
     with network.Network(3) as machines, contextlib.ExitStack() as running:
         addresses = machines.addresses

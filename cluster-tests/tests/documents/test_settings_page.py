@@ -6,13 +6,14 @@ import textwrap
 
 import pytest
 
-from squorum_tests.nodes.node import binary
+from squorum_tests.nodes.node import CLUSTER_SECRET, binary
 from squorum_tests.repository import ROOT
 
 PAGE = ROOT / "docs/reference/configuration.md"
 # Settings whose default the page describes in words, because it depends on the machine or on
 # another setting.
 IN_WORDS = {"name", "advertise", "memtable-mib", "checkpoint-mib", "max-metadata-mib-per-account"}
+IN_WORDS |= {"require-tls"}
 # The ways in which the page says that a setting is unset. `squorum config show` prints "-".
 UNSET = {"", "unlimited", "all regions"}
 
@@ -51,7 +52,9 @@ def test_settings_and_defaults(tmp_path):
 def test_files(tmp_path):
     files = fenced_blocks("toml")
     assert files
+    (secret := tmp_path / "cluster-secret").touch(0o600)
+    secret.write_text(CLUSTER_SECRET)
     indented = re.findall(r"(?:^    [a-z-]+ = .*\n)+", PAGE.read_text(), re.MULTILINE)
     for file in [*files, *map(textwrap.dedent, indented)]:
-        (tmp_path / "squorum.toml").write_text(file)
+        (tmp_path / "squorum.toml").write_text(file.replace("/etc/squorum", str(tmp_path)))
         assert "is valid" in run_documented("squorum config check", tmp_path)

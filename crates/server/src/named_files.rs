@@ -41,8 +41,11 @@ pub(crate) fn check(configuration: &Configuration) -> anyhow::Result<()> {
     if let Some(file) = &configuration.audit_log {
         check_audit_log(file).context("audit-log")?;
     }
-    check_creatable_directory(&configuration.data_dir).context("data-dir")?;
-    configuration.check_new_node()
+    // This depends on the data directory, which may be on another machine.
+    if let Err(error) = configuration.check_new_node() {
+        complain(format!("squorum: warning: {error}"));
+    }
+    check_creatable_directory(&configuration.data_dir).context("data-dir")
 }
 
 fn check_audit_log(file: &Path) -> anyhow::Result<()> {

@@ -275,7 +275,7 @@ pub(crate) struct ServeArguments {
     #[arg(help_heading = TLS)]
     pub(super) cluster_tls_directory: Option<PathBuf>,
 
-    /// Serve other machines although the cluster does not require authentication
+    /// Serve other machines although the cluster does not require authentication [default: false]
     ///
     /// Anyone who can reach the node then has full access. Without this setting, such a cluster
     /// serves only through loopback addresses, and its peer ports need a cluster secret or
@@ -355,7 +355,7 @@ pub(crate) struct ServeArguments {
     pub(super) allowed_hosts: Vec<String>,
 
     /// Accept unsigned Unsubscribe requests even if they do not include the token from an
-    /// UnsubscribeURL
+    /// UnsubscribeURL [default: false]
     #[arg(
         long,
         env = "SQUORUM_ALLOW_UNSIGNED_UNSUBSCRIBE",
@@ -537,7 +537,7 @@ pub(crate) struct ServeArguments {
     #[arg(help_heading = LIMITS)]
     pub(super) connection_memory_mib: Option<u32>,
 
-    /// Skip the 60-second wait before a queue can be re-created or purged again
+    /// Skip the 60-second wait before a queue can be re-created or purged again [default: false]
     ///
     /// This setting is intended for tests. It affects only the requests that are sent to this node.
     #[arg(
@@ -550,7 +550,7 @@ pub(crate) struct ServeArguments {
     #[arg(help_heading = SPECIAL)]
     pub(super) immediate_recreate_and_purge: Option<bool>,
 
-    /// Create a queue when a request refers to one that does not exist
+    /// Create a queue when a request refers to one that does not exist [default: false]
     ///
     /// This setting is intended for development and tests. The queue gets the default attributes,
     /// and is a FIFO queue if its name ends in `.fifo`. The caller needs the `sqs:CreateQueue`
