@@ -100,6 +100,8 @@ class LargeCluster(Cluster):
                 self._network.addresses[index], PORT, ADMIN_PORT, self._network.enter(index)
             )
         node = Node(self._directory / f"node{index}", None, arguments, place)
+        if self.nodes and "SQUORUM_CLUSTER_SECRET_FILE" in self.nodes[0].environment:
+            node.use_cluster_secret()
         self.nodes.append(node)
         self._on_node(node)
         return index
