@@ -8,11 +8,13 @@ import pytest
 
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import Cluster
-from squorum_tests.nodes.load import loading
 from squorum_tests.nodes.node import Node
 from squorum_tests.nodes.released import FEATURE_LEVEL, newest_below
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import ROOT
+from squorum_tests.workloads.profile import Profile
+from squorum_tests.workloads.scenarios import one_name
+from squorum_tests.workloads.workload import judge, running
 
 pytestmark = [
     pytest.mark.timeout(900),
@@ -22,6 +24,7 @@ pytestmark = [
 RELEASE = newest_below(18)
 ALLOW = "SQUORUM_ALLOW_UNAUTHENTICATED"
 PROXY_PORT = 9327
+PROFILES = [Profile(name, send_period_seconds=0.1) for name in ("load", "load.fifo")]
 
 
 @dataclass(frozen=True)
@@ -100,7 +103,10 @@ def test_no_request_fails(make_cluster, name):
         row.before(node)
     cluster.start()
     key = ROOT if row.is_secured else access_keys.ANY
-    with loading("pipeline", cluster.nodes, access_key=key, rate=200):
+    with (
+        one_name(cluster) as endpoint,
+        running(endpoint, PROFILES, 1, lambda url: client.make(url, None, key)) as workloads,
+    ):
         for node in cluster.nodes:
             row.step(node)
         for program in (None, RELEASE.binary(), None):
@@ -112,3 +118,5 @@ def test_no_request_fails(make_cluster, name):
             finished = cluster.command(0, "upgrade", "finish", *owner)
         assert f"feature level {FEATURE_LEVEL}" in finished.stdout, finished.stderr
         cluster.wait_until_well()
+        judge(workloads, acked_min=100)
+    assert [failure for it in workloads for failure in it.history.failures] == []
