@@ -67,6 +67,8 @@ class ComposeCluster(Cluster):
             "SQUORUM_IMAGE": self._image,
             "SQUORUM_CLIENTS_SUBNET": self._subnets[0],
             "SQUORUM_PEERS_SUBNET": self._subnets[1],
+            # The name through which the workloads reach all nodes.
+            "SQUORUM_ALLOWED_HOSTS": "*.test",
             **dict.fromkeys(ports, "0"),
             **self._settings,
         }
