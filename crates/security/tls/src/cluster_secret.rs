@@ -106,7 +106,7 @@ impl ClusterSecrets {
 }
 
 /// The certificates keep the default validity, from 1975 to 4096. An expiry would protect nothing,
-/// because whoever holds the secret can issue another certificate.
+/// because anyone who has the secret can issue another certificate.
 fn issue(
     secret: &[u8],
 ) -> Result<(CertificateDer<'static>, CertifiedKey), Box<dyn std::error::Error>> {

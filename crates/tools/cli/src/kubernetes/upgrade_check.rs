@@ -16,7 +16,7 @@ pub(super) fn root_secret(stateful_set: &Value) -> Option<&str> {
 ///
 /// `modes` are the answers of the members, `current` is the root key's Secret in the running pods,
 /// and `generated` is the chart's own Secret, unless the values name another. If no member answers,
-/// the upgrade may be a repair, and the nodes themselves refuse to serve an open cluster.
+/// the upgrade may be a repair, and the nodes themselves refuse to serve without authentication.
 pub(super) fn check(
     pod: &str,
     modes: &[AuthenticationMode],
