@@ -12,15 +12,9 @@ function get<T>(path: string, query: Query, signal: Signal): Promise<T> {
   return exchangeJson({ path, query, signal, credentials: login.value });
 }
 
-function post<T>(path: string, { region }: Resource, body: object): Promise<T> {
+function post<T>(path: string, query: Query, body: object): Promise<T> {
   const headers = { "content-type": "application/json" };
-  return exchangeJson({
-    path,
-    query: { region },
-    headers,
-    body: JSON.stringify(body),
-    credentials: login.value,
-  });
+  return exchangeJson({ path, query, headers, body: JSON.stringify(body), credentials: login.value });
 }
 
 function pathOf(kind: "queues" | "topics", { account, name }: Resource): string {
@@ -34,6 +28,8 @@ function ofQueue<T>(suffix: string) {
 
 export const admin = {
   status: (signal: Signal) => get<api.ClusterStatus>("/status", {}, signal),
+  permissions: (checks: { resource: string; action: string }[]) =>
+    post<{ allowed: boolean[] }>("/session/permissions", {}, { checks }),
   problems: (limit: number, signal: Signal) => get<api.ProblemList>("/problems", { limit }, signal),
   history: (signal: Signal) => get<api.History>("/history", {}, signal),
   functions: (signal: Signal) => get<api.FunctionList>("/functions", {}, signal),
@@ -48,7 +44,11 @@ export const admin = {
   causes: ofQueue<api.CausesPage>("/causes"),
   messages: ofQueue<api.MessagesPage>("/messages"),
   act: (queue: Resource, action: MessageAction, selection: object) =>
-    post<api.MessageResults>(`${pathOf("queues", queue)}/messages/${action}`, queue, selection),
+    post<api.MessageResults>(
+      `${pathOf("queues", queue)}/messages/${action}`,
+      { region: queue.region },
+      selection,
+    ),
   topics: (after: string | null, signal: Signal) => get<api.TopicList>("/topics", { after }, signal),
   topic: (topic: Resource, signal: Signal) =>
     get<api.TopicDetails>(pathOf("topics", topic), { region: topic.region }, signal),
@@ -63,5 +63,9 @@ export const admin = {
     return get<api.ScheduleDetails>(`/schedules/${group}/${name}`, { account, region }, signal);
   },
   match: (topic: Resource, message: string, attributes: Record<string, api.MessageAttribute>) =>
-    post<api.TopicMatches>(`${pathOf("topics", topic)}/match`, topic, { message, attributes }),
+    post<api.TopicMatches>(
+      `${pathOf("topics", topic)}/match`,
+      { region: topic.region },
+      { message, attributes },
+    ),
 };

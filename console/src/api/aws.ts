@@ -1,7 +1,7 @@
 // Calls to the SQS, SNS, STS and Lambda APIs through the admin port.
 import type { Resource, Scope } from "../lib/resource";
 import { ApiError } from "./errors";
-import { exchange, plainError } from "./http";
+import { type Call, exchange, plainError } from "./http";
 import { login } from "./login";
 import { type Credentials, encodeQuery, type Query } from "./sigv4";
 
@@ -36,21 +36,29 @@ export function onQueue<T = unknown>(queue: Resource, action: string, input: obj
   return sqs(queue, action, { QueueUrl: `${location.origin}/${queue.account}/${queue.name}`, ...input });
 }
 
-/** Calls Lambda's `UpdateEventSourceMapping`. */
-export async function updateMapping(scope: Scope, uuid: string, input: object): Promise<void> {
+/** Calls an action of the Lambda or Scheduler API, both of which identify it by its method and path. */
+export async function rest<T = unknown>(
+  scope: Scope,
+  call: Pick<Call, "method" | "path" | "query"> & { service: "lambda" | "scheduler" },
+  input?: object,
+): Promise<T> {
   const reply = await exchange({
-    method: "PUT",
-    path: `/2015-03-31/event-source-mappings/${encodeURIComponent(uuid)}`,
-    service: "lambda",
+    ...call,
     region: scope.region,
     credentials: credentialsFor(scope),
     headers: { "content-type": "application/json" },
-    body: JSON.stringify(input),
+    body: input && JSON.stringify(input),
   });
-  if (reply.status < 300) return;
+  if (reply.status < 300) return JSON.parse(reply.text || "{}");
   if (!reply.text.startsWith("{")) throw plainError(reply);
   const error = JSON.parse(reply.text);
   throw new ApiError(reply.status, error.message ?? error.Message ?? reply.text);
+}
+
+/** Calls Lambda's `UpdateEventSourceMapping`. */
+export function updateMapping(scope: Scope, uuid: string, input: object): Promise<unknown> {
+  const path = `/2015-03-31/event-source-mappings/${encodeURIComponent(uuid)}`;
+  return rest(scope, { service: "lambda", method: "PUT", path }, input);
 }
 
 export function textOf(parent: ParentNode, tag: string): string {

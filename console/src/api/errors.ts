@@ -17,6 +17,11 @@ export class ApiError extends Error {
     return [0, 502, 503, 504].includes(this.status);
   }
 
+  /** Whether a request that changes something may have taken effect nevertheless. */
+  get isUncertain(): boolean {
+    return this.status === 0 || this.status >= 500;
+  }
+
   get isTemporary(): boolean {
     return this.isOutage || this.status === 429;
   }

@@ -4,7 +4,7 @@ import { now, observeDate } from "./clock";
 import { ApiError } from "./errors";
 import { type Credentials, encodeQuery, type Query, sign } from "./sigv4";
 
-const DEADLINES_MS = { GET: 8000, POST: 20_000, PUT: 20_000 };
+const DEADLINES_MS = { GET: 8000, POST: 20_000, PUT: 20_000, DELETE: 20_000 };
 
 /** Counts the responses with status 401 or 403, each of which can mean that the session has ended. */
 export const denials = new Store(0);

@@ -15,6 +15,11 @@ export interface Polled<T> {
   loadedAtMs?: number;
 }
 
+/** Whether the data may be out of date. Stale data must never be presented as healthy. */
+export function isStale(source: Polled<unknown>): boolean {
+  return Boolean(source.error);
+}
+
 const changes = new Store(0);
 
 /** Reloads everything on the page except message lists. Call this after changing something. */

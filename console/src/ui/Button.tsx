@@ -1,4 +1,5 @@
 import type { ComponentChildren } from "preact";
+import { type Need, useRefusal } from "../api/permissions";
 import { Icon, type IconName } from "./Icon";
 import { notify } from "./Toasts";
 
@@ -9,19 +10,23 @@ interface Props {
   label?: string;
   isSubmit?: boolean;
   disabled?: boolean;
+  /** Without these permissions, the button explains the refusal instead of acting. */
+  needs?: Need;
   onClick?: () => void;
   children?: ComponentChildren;
 }
 
-export function Button({ icon, kind, label, isSubmit, disabled, onClick, children }: Props) {
+export function Button({ icon, kind, label, isSubmit, disabled, needs, onClick, children }: Props) {
+  const refusal = useRefusal(needs);
   return (
     <button
       type={isSubmit ? "submit" : "button"}
       class={`button ${kind ?? ""} ${children ? "" : "square"}`}
       aria-label={label}
-      title={children ? undefined : label}
+      title={refusal ?? (children ? undefined : label)}
       disabled={disabled}
-      onClick={onClick}
+      aria-disabled={refusal ? true : undefined}
+      onClick={refusal ? () => notify(refusal) : onClick}
     >
       {icon && <Icon name={icon} />}
       {children}

@@ -37,10 +37,12 @@ export function DialogHost() {
 interface Props {
   title: string;
   isWide?: boolean;
+  /** Replaces the closing of the dialog by the Escape key. */
+  onEscape?: () => void;
   children: ComponentChildren;
 }
 
-export function Dialog({ title, isWide, children }: Props) {
+export function Dialog({ title, isWide, onEscape, children }: Props) {
   const element = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
     for (const editor of element.current?.querySelectorAll("textarea") ?? []) editor.setSelectionRange(0, 0);
@@ -57,6 +59,11 @@ export function Dialog({ title, isWide, children }: Props) {
       class={isWide ? "roomy" : undefined}
       aria-labelledby="dialog-title"
       onClose={closeDialog}
+      onKeyDown={(event) => {
+        if (event.key !== "Escape" || !onEscape) return;
+        event.preventDefault();
+        onEscape();
+      }}
     >
       <h2 id="dialog-title">{title}</h2>
       {children}
@@ -99,6 +106,8 @@ interface FormProps {
   /** The dialog closes when this succeeds, unless it returns "stay". */
   onSubmit: () => Promise<unknown>;
   isDisabled?: boolean;
+  /** What the user is told if it is unknown whether the request took effect. */
+  ifUncertain?: string;
   cancel?: string;
   extra?: ComponentChildren;
   children: ComponentChildren;

@@ -1,10 +1,12 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { Need } from "../api/permissions";
 import { Icon, type IconName } from "./Icon";
 
 export interface Action {
   label: string;
   icon: IconName;
   isDestructive?: boolean;
+  needs?: Need;
   run: () => void;
 }
 

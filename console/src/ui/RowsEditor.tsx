@@ -20,6 +20,8 @@ export function uniqueRows<T extends Row>(rows: T[]): T[] {
 interface Props<T> {
   noun: string;
   limit: number;
+  /** The words by which the node's errors refer to the rows. */
+  apiNames?: string[];
   rows: T[];
   blank: T;
   onChange: (rows: T[]) => void;

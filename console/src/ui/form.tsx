@@ -19,6 +19,8 @@ export function useForm<T extends object>(initial: T) {
 interface FieldProps extends Bound<string> {
   label: string;
   hint?: string;
+  /** The words by which the node's errors refer to the field, such as the name of an attribute. */
+  apiNames?: string[];
   placeholder?: string;
   required?: boolean;
   isSecret?: boolean;

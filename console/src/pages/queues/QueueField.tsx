@@ -7,6 +7,7 @@ interface Props {
   label: string;
   scope: Scope;
   hint?: string;
+  apiNames?: string[];
   placeholder?: string;
   required?: boolean;
   value: string;

@@ -1,0 +1,43 @@
+// What the signed-in user may do, so that an action is not offered if the node would refuse it.
+import { usePoll } from "../lib/poll";
+import { admin } from "./admin";
+import { login } from "./login";
+
+/** The ARN of a resource, and the permissions that an action needs for it. */
+export type Need = readonly [resource: string, ...actions: string[]];
+
+const REFRESH_MS = 30_000;
+const CHECKS_MAX = 200;
+
+let batch: { checks: { resource: string; action: string }[]; allowed: Promise<boolean[]> } | null = null;
+
+/** All the buttons that appear together share one request. */
+async function isAllowed(resource: string, action: string): Promise<boolean> {
+  if (!batch || batch.checks.length === CHECKS_MAX) {
+    const checks: { resource: string; action: string }[] = [];
+    const allowed = Promise.resolve().then(async () => {
+      batch = null;
+      return (await admin.permissions(checks)).allowed;
+    });
+    batch = { checks, allowed };
+  }
+  const index = batch.checks.push({ resource, action }) - 1;
+  return (await batch.allowed)[index] ?? true;
+}
+
+async function missingOf([resource, ...actions]: Need): Promise<string[]> {
+  const allowed = await Promise.all(actions.map((action) => isAllowed(resource, action)));
+  return actions.filter((_, index) => !allowed[index]);
+}
+
+/** Returns the reason that the user may not take an action. While that is unknown, the action is offered. */
+export function useRefusal(need?: Need): string | undefined {
+  const isChecked = need && login.value;
+  const { data } = usePoll(
+    async () => (isChecked ? missingOf(need) : []),
+    isChecked ? REFRESH_MS : Infinity,
+    need?.join(),
+  );
+  if (!isChecked || !data?.length) return undefined;
+  return `You are not allowed to do this. An administrator can grant you ${data.join(" and ")}.`;
+}
