@@ -66,7 +66,8 @@ def test_a_schedule_is_disabled_enabled_and_run(shell):
     wait_for(lambda: [it["Body"] for it in shell.json(*peek)["messages"]] == [arn] * 2)
     after = shell.json("schedule", "show", "manual")
     changed = {key for key in before if before[key] != after[key]}
-    assert changed == {"modified_at_ms", "counts", "last_run", "last_run_at_ms", "last_outcome"}
+    of_last_run = {"last_run", "last_run_at_ms", "last_run_ended_at_ms", "last_outcome"}
+    assert changed == {"modified_at_ms", "counts", *of_last_run}
 
     shell.run("queue", "delete", "manual.fifo", "--yes")
     for command in ("run", "enable"):

@@ -1,8 +1,8 @@
 //! Types for `/schedules`, which reports on the schedules of the EventBridge Scheduler API.
 //!
-//! `GET /schedules` accepts the parameters `account`, `region`, `group`, `prefix`, `limit` and
-//! `after`. `GET /schedules/{group}/{name}` accepts `account` and `region`. The account defaults to
-//! the caller's.
+//! `GET /schedules` accepts the parameters `account`, `region`, `group`, `prefix`, `search`, `state`,
+//! `outcome`, `limit` and `after`. `GET /schedules/{group}/{name}` accepts `account` and `region`.
+//! The account defaults to the caller's.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -19,6 +19,18 @@ pub struct ScheduleList {
     /// The value to pass as `after` to fetch the next page. Omitted on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
+    /// The number of matching schedules on all pages. Only the first page has it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub total: Option<ScheduleTotal>,
+}
+
+/// The number of schedules that match a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ScheduleTotal {
+    /// The number of matches that were found.
+    pub count: usize,
+    /// Whether every schedule was examined. The count stops 100,000 schedules after the first page.
+    pub is_exact: bool,
 }
 
 /// The timing, the target and the latest outcome of a schedule.
@@ -46,8 +58,14 @@ pub struct ScheduleSummary {
     /// The scheduled time of the last run that ended, in milliseconds since the Unix epoch. Null if
     /// there has been none.
     pub last_run_at_ms: Option<u64>,
+    /// The time at which that run ended, in milliseconds since the Unix epoch. Null if there has been
+    /// none. In a list, it is also null if version 0.4.0 was the last to run or change the schedule.
+    pub last_run_ended_at_ms: Option<u64>,
     /// The outcome of that run. Null if there has been none.
     pub last_outcome: Option<RunOutcome>,
+    /// The time at which the schedule was last changed, in milliseconds since the Unix epoch.
+    #[serde(default)]
+    pub modified_at_ms: u64,
 }
 
 /// The state of a schedule.
@@ -124,8 +142,6 @@ pub struct ScheduleDetails {
     pub age_max_seconds: u32,
     /// The time at which the schedule was created, in milliseconds since the Unix epoch.
     pub created_at_ms: u64,
-    /// The time at which the schedule was last changed, in milliseconds since the Unix epoch.
-    pub modified_at_ms: u64,
     /// The scheduled times of the next five runs, starting with the pending one.
     pub next_runs: Vec<ScheduledTime>,
     /// The next attempt at the pending run. Null unless an attempt at that run has failed.

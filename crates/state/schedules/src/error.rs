@@ -19,6 +19,8 @@ pub enum ScheduleError {
     GroupIsDeleting(String),
     #[error("Schedule {0} was changed concurrently. Try again.")]
     Contended(String),
+    #[error("Schedule {0} has been modified since it was read, so it was not updated. Try again.")]
+    Modified(String),
     #[error("The default schedule group cannot be deleted.")]
     DefaultGroup,
     #[error("An account can have at most {0} schedule groups in a region.")]

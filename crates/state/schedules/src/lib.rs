@@ -15,6 +15,7 @@ mod arn;
 mod error;
 pub mod groups;
 pub mod lifecycle;
+pub mod listing;
 pub mod schedules;
 mod store;
 mod targets;

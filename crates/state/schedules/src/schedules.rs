@@ -1,4 +1,4 @@
-//! Creates, reads, updates, deletes and lists schedules.
+//! Creates, reads, updates and deletes schedules.
 //!
 //! Every change is conditional on the sequence number that was read. If a run or another request
 //! replaces the schedule first, the change is planned again.
@@ -6,19 +6,16 @@
 use std::sync::Arc;
 
 use prost::Message;
-use squorum_proto::schedule::{Definition, Schedule, Summary};
+use squorum_proto::schedule::{Definition, Schedule};
+use squorum_types::Caller;
 use squorum_types::service::{QueueInfo, ServiceError};
-use squorum_types::{AccountId, Caller, Region};
 
 use crate::{
-    Entry, GroupArn, ReplaceError, Replacement, Run, RunError, ScheduleArn, ScheduleError,
-    ScheduleStore, StoredSchedule, Targets, groups, lifecycle,
+    Entry, ReplaceError, Replacement, Run, RunError, ScheduleArn, ScheduleError, ScheduleStore,
+    StoredSchedule, Targets, groups, lifecycle,
 };
 
 const ATTEMPTS_MAX: usize = 32;
-/// Maximum number of reads for one page of a list, and of the entries that each of them returns.
-const READS_MAX: usize = 64;
-const ENTRIES_MAX: usize = 1_000;
 
 /// A request to create or update a schedule. The definition has been validated, except for its timing.
 #[derive(Clone, Debug)]
@@ -30,6 +27,8 @@ pub struct Request<'a> {
     pub base_url: &'a str,
     /// Whether the schedule comes from a node's resources file, so that a restore may replace it.
     pub is_declared: bool,
+    /// The modification time of the definition that an update is based on, if the client has read it.
+    pub based_on_ms: Option<u64>,
 }
 
 pub async fn create(
@@ -88,7 +87,13 @@ pub async fn update(
     let place = Place::find(store, request.arn).await?;
     for _ in 0..ATTEMPTS_MAX {
         let StoredSchedule { seq, mut schedule } = place.read().await?;
-        request.base_url.clone_into(&mut schedule.base_url);
+        match request.based_on_ms {
+            None => request.base_url.clone_into(&mut schedule.base_url),
+            Some(at_ms) if at_ms == schedule.modified_at_ms => {}
+            // A retried request finds its own change.
+            Some(_) if schedule.definition.as_ref() == Some(&request.definition) => return Ok(()),
+            Some(_) => return Err(ScheduleError::Modified(schedule.name)),
+        }
         let skipped_of = |it: &Schedule| it.counts.unwrap_or_default().skipped;
         let before = skipped_of(&schedule);
         let schedule = lifecycle::define(schedule, request.definition.clone(), store.now())?;
@@ -163,80 +168,6 @@ pub fn report_skipped(store: &dyn ScheduleStore, arn: &ScheduleArn, count: u64, 
         count,
         &format!("the due runs of {} {why}", arn.name()),
     );
-}
-
-/// Selects a page of the schedules of an account in a region, sorted by group and name.
-#[derive(Clone, Debug)]
-pub struct Query<'a> {
-    pub region: &'a Region,
-    pub account: &'a AccountId,
-    /// The name of a group, or `None` for all groups.
-    pub group: Option<&'a str>,
-    pub prefix: &'a str,
-    pub is_disabled: Option<bool>,
-    /// The `next` of the previous page, or empty for the first page.
-    pub after: &'a str,
-    pub count_max: usize,
-}
-
-/// The work for a page is limited, so it may be short or empty although more pages follow.
-#[derive(Clone, Debug, Default)]
-pub struct Page {
-    pub schedules: Vec<(ScheduleArn, Summary)>,
-    /// The position at which the list continues, in the form `GROUP/NAME`.
-    pub next: Option<String>,
-}
-
-pub async fn list(store: &dyn ScheduleStore, query: Query<'_>) -> Result<Page, ScheduleError> {
-    let (after_group, after_name) = query.after.split_once('/').unwrap_or_default();
-    let all = groups::list(store, query.region, query.account)?.into_iter();
-    let all = all.filter_map(|group| Some((GroupArn::parse(&group.arn)?, group)));
-    let selected = all.filter(|(arn, _)| query.group.is_none_or(|name| name == arn.name()));
-    let selected = Vec::from_iter(selected);
-    if let (Some(name), []) = (query.group, selected.as_slice()) {
-        return Err(ScheduleError::NoGroup(name.to_owned()));
-    }
-    let (mut page, mut reads) = (Page::default(), 0);
-    for (arn, group) in selected.iter().filter(|(it, _)| it.name() >= after_group) {
-        let Some(queue) = groups::find_queue(store, group).await? else {
-            continue;
-        };
-        let is_resumed = arn.name() == after_group;
-        let mut after = if is_resumed { after_name } else { "" }.to_owned();
-        loop {
-            let entries = match reads < READS_MAX {
-                true => store.list_entries(&queue, query.prefix, &after, ENTRIES_MAX),
-                false => return Ok(page.continued_at(arn, &after)),
-            };
-            let entries = match entries.await {
-                Err(ServiceError::QueueDoesNotExist) => Vec::new(),
-                entries => entries?,
-            };
-            let is_last = entries.len() < ENTRIES_MAX;
-            reads += 1;
-            for Entry { name, summary, .. } in entries {
-                let has_state = query.is_disabled.is_none_or(|it| it == summary.is_disabled);
-                if has_state && !summary.is_tombstone {
-                    if page.schedules.len() >= query.count_max {
-                        return Ok(page.continued_at(arn, &after));
-                    }
-                    (page.schedules).extend(arn.schedule(&name).map(|arn| (arn, summary)));
-                }
-                after = name;
-            }
-            if is_last {
-                break;
-            }
-        }
-    }
-    Ok(page)
-}
-
-impl Page {
-    fn continued_at(mut self, group: &GroupArn, name: &str) -> Page {
-        self.next = Some(format!("{}/{name}", group.name()));
-        self
-    }
 }
 
 /// The place of one schedule in the queue of its group.

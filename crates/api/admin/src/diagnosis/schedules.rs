@@ -8,6 +8,8 @@ use squorum_types::calendar::iso_8601;
 
 use super::text::count;
 
+const WAITING: &str = "waiting schedules";
+
 /// Explains why the runs of a group are failing, or why its runner is waiting.
 pub(super) fn of_job(group: &GroupArn, job: &JobReport) -> Diagnosis {
     let (name, since_ms) = (group.name(), job.failing_since_ms);
@@ -27,7 +29,7 @@ pub(super) fn of_job(group: &GroupArn, job: &JobReport) -> Diagnosis {
         that are due start when the wait ends.";
     Diagnosis {
         severity: ProblemSeverity::Warning,
-        ..new(group, "waiting schedules", since_ms, cause, next_step)
+        ..new(group, WAITING, since_ms, cause, next_step)
     }
 }
 
@@ -53,11 +55,16 @@ pub(super) fn of_drops(group: &GroupArn, drops: &DropReport) -> Diagnosis {
 fn new(group: &GroupArn, title: &str, since_ms: u64, cause: String, next_step: &str) -> Diagnosis {
     let (account, region, name) = (&group.account, &group.region, group.name());
     let closest = Problem::FailingSubscription;
+    let filter = if title == WAITING {
+        ""
+    } else {
+        " --outcome failing"
+    };
     Diagnosis {
         kind: title.replace(' ', "-"),
         title: title.to_owned(),
         command: Some(format!(
-            "squorum schedule list --group={name} --account {account} --region {region}"
+            "squorum schedule list --group={name} --account {account} --region {region}{filter}"
         )),
         ..super::new(closest, Timestamp(since_ms), cause, next_step)
     }

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use squorum_admin_api::access::DeniedSchedule;
 use squorum_aws::schedule_denial;
 use squorum_proto::schedule::{Schedule, Target};
-use squorum_schedules::schedules::{self, Query};
-use squorum_schedules::{GroupArn, ScheduleArn, ScheduleError, ScheduleStore, groups};
+use squorum_schedules::listing::{self, Query};
+use squorum_schedules::{GroupArn, ScheduleArn, ScheduleError, ScheduleStore, groups, schedules};
 
 use crate::running::Running;
 
@@ -74,12 +74,11 @@ async fn samples(store: &dyn ScheduleStore) -> Result<Vec<ScheduleArn>, Schedule
             account: &group.account,
             group: Some(group.name()),
             prefix: "",
-            is_disabled: Some(false),
+            filter: &|_, it| !it.is_disabled,
             after: "",
-            count_max: SCHEDULES_MAX,
         };
         let mut seen = BTreeSet::new();
-        for (arn, it) in schedules::list(store, query).await?.schedules {
+        for (arn, it) in listing::list(store, query, SCHEDULES_MAX).await?.schedules {
             if it.next_run_at_ms.is_some() {
                 samples.push((!seen.insert((it.role_arn, it.target_arn)), arn));
             }

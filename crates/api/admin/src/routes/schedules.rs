@@ -8,12 +8,12 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use squorum_admin_api::schedules::{
     LastRun, PAGE_LENGTH_MAX, PendingRetry, RoleCheck, RunCounts, RunFailure, RunOutcome,
-    ScheduleDetails, ScheduleList, ScheduleState, ScheduleSummary, ScheduledTime,
+    ScheduleDetails, ScheduleList, ScheduleState, ScheduleSummary, ScheduleTotal, ScheduledTime,
 };
 use squorum_identities::{AccessState, Identities};
 use squorum_proto::schedule::{self as stored, Schedule, Summary};
 use squorum_schedules::{
-    GroupArn, RunError, ScheduleArn, ScheduleError, format_utc, lifecycle, schedules,
+    GroupArn, RunError, ScheduleArn, ScheduleError, format_utc, lifecycle, listing, schedules,
 };
 use squorum_types::service::{Authorized, ServiceError};
 
@@ -38,8 +38,42 @@ pub(crate) struct ListParameters {
     #[serde(default)]
     prefix: String,
     #[serde(default)]
+    search: String,
+    state: Option<ScheduleState>,
+    outcome: Option<OutcomeFilter>,
+    #[serde(default)]
     after: String,
     limit: Option<usize>,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum OutcomeFilter {
+    Failing,
+    Enqueued,
+    DeadLettered,
+    Dropped,
+}
+
+impl ListParameters {
+    fn selects(&self, name: &str, summary: &Summary) -> bool {
+        use RunOutcome::{DeadLettered, Dropped, Enqueued};
+        let last = outcome(summary.last_outcome());
+        let has_outcome = self.outcome.is_none_or(|wanted| match wanted {
+            OutcomeFilter::Failing => {
+                summary.failed_attempts > 0 || matches!(last, Some(DeadLettered | Dropped))
+            }
+            OutcomeFilter::Enqueued => last == Some(Enqueued),
+            OutcomeFilter::DeadLettered => last == Some(DeadLettered),
+            OutcomeFilter::Dropped => last == Some(Dropped),
+        });
+        let search = self.search.as_bytes();
+        has_outcome
+            && self.state.is_none_or(|it| it == state_of(summary))
+            && (search.is_empty()
+                || (name.as_bytes().windows(search.len()))
+                    .any(|it| it.eq_ignore_ascii_case(search)))
+    }
 }
 
 #[derive(Debug, Deserialize)]
@@ -62,22 +96,31 @@ pub(crate) async fn list(
     if !(1..=PAGE_LENGTH_MAX).contains(&count_max) {
         return Err(invalid("limit must be a number from 1 to 1000"));
     }
-    let query = schedules::Query {
+    let query = listing::Query {
         region,
         account,
         group: parameters.group.as_deref(),
         prefix: &parameters.prefix,
-        is_disabled: None,
+        filter: &|name, summary| parameters.selects(name, summary),
         after: &parameters.after,
-        count_max,
     };
     let running = state.running().ok_or_else(|| starting(&state))?;
-    let page = schedules::list(&**running.node.gateway(), query).await;
+    let store = &**running.node.gateway();
+    let page = listing::list(store, query, count_max).await;
     let page = page.map_err(|error| failure(&error))?;
+    let is_first = query.after.is_empty();
+    let (rest, is_exact) = match page.next.as_deref().filter(|_| is_first) {
+        Some(after) => listing::count(store, listing::Query { after, ..query })
+            .await
+            .map_err(|error| failure(&error))?,
+        None => (0, true),
+    };
+    let count = page.schedules.len() + rest;
     let rows = page.schedules.into_iter();
     Ok(json(&ScheduleList {
         schedules: rows.map(|(arn, it)| summary(&arn, it)).collect(),
         next: page.next,
+        total: is_first.then_some(ScheduleTotal { count, is_exact }),
     }))
 }
 
@@ -167,11 +210,7 @@ fn summary(arn: &ScheduleArn, summary: Summary) -> ScheduleSummary {
         arn: arn.to_string(),
         group: arn.group.name().to_owned(),
         name: arn.name().to_owned(),
-        state: match (summary.is_disabled, summary.next_run_at_ms) {
-            (true, _) => ScheduleState::Disabled,
-            (false, Some(_)) => ScheduleState::Enabled,
-            (false, None) => ScheduleState::Completed,
-        },
+        state: state_of(&summary),
         last_outcome: outcome(summary.last_outcome()),
         expression: summary.expression,
         time_zone: summary.time_zone,
@@ -179,6 +218,16 @@ fn summary(arn: &ScheduleArn, summary: Summary) -> ScheduleSummary {
         next_run_at_ms: summary.next_run_at_ms,
         failed_attempts: summary.failed_attempts,
         last_run_at_ms: summary.last_run_at_ms,
+        last_run_ended_at_ms: summary.last_run_ended_at_ms,
+        modified_at_ms: summary.modified_at_ms,
+    }
+}
+
+fn state_of(summary: &Summary) -> ScheduleState {
+    match (summary.is_disabled, summary.next_run_at_ms) {
+        (true, _) => ScheduleState::Disabled,
+        (false, Some(_)) => ScheduleState::Enabled,
+        (false, None) => ScheduleState::Completed,
     }
 }
 
@@ -208,7 +257,6 @@ fn details(arn: &ScheduleArn, schedule: Schedule) -> ScheduleDetails {
         retries_max: target.retries_max,
         age_max_seconds: target.age_max_seconds,
         created_at_ms: schedule.created_at_ms,
-        modified_at_ms: schedule.modified_at_ms,
         next_runs: upcoming.into_iter().map(time).collect(),
         retry: schedule.next.and_then(|run| {
             Some(PendingRetry {

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use squorum_pipeline::{AccessError, Call};
 use squorum_proto::schedule::Group;
 use squorum_schedules::groups::{self, Tags};
-use squorum_schedules::{ScheduleArn, ScheduleError, is_valid_name, schedules};
+use squorum_schedules::{ScheduleArn, ScheduleError, is_valid_name, listing, schedules};
 use squorum_types::service::Authorized;
 
 use super::definition::{self, seconds, state};
@@ -110,6 +110,7 @@ impl Context<'_> {
             token: self.text("ClientToken"),
             is_declared: self.is_declared,
             base_url: self.base_url,
+            based_on_ms: definition::milliseconds(&self.request["LastModificationDate"]),
         };
         match action {
             Action::CreateSchedule => {
@@ -121,17 +122,16 @@ impl Context<'_> {
     }
 
     async fn list_schedules(&self) -> ActionResult {
-        let (after, count_max) = self.page()?;
-        let query = schedules::Query {
+        let ((after, count_max), wanted) = (self.page()?, self.text("State"));
+        let query = listing::Query {
             region: &self.call.caller.region,
             account: &self.call.caller.account,
             group: self.text("GroupName"),
             prefix: self.text("NamePrefix").unwrap_or_default(),
-            is_disabled: self.text("State").map(|it| it == state(true)),
+            filter: &|_, summary| wanted.is_none_or(|it| it == state(summary.is_disabled)),
             after: &after,
-            count_max,
         };
-        let page = schedules::list(self.call.backend, query).await?;
+        let page = listing::list(self.call.backend, query, count_max).await?;
         let schedules = page.schedules.iter().map(|(arn, summary)| {
             json!({
                 "Arn": arn.to_string(),

@@ -63,16 +63,11 @@ pub(super) fn read(
         execution_id: MessageId([0; 16]).to_string(),
         attempt: 1,
     })?;
-    let milliseconds = |name: &str| {
-        request[name]
-            .as_f64()
-            .map(|it| (it * 1000.0).round() as u64)
-    };
     Ok(Definition {
         expression: text(&request["ScheduleExpression"]).unwrap_or_default(),
         time_zone: text(&request["ScheduleExpressionTimezone"]).unwrap_or_else(|| "UTC".to_owned()),
-        start_ms: milliseconds("StartDate"),
-        end_ms: milliseconds("EndDate"),
+        start_ms: milliseconds(&request["StartDate"]),
+        end_ms: milliseconds(&request["EndDate"]),
         window_minutes,
         is_deleted_after_completion: request["ActionAfterCompletion"] == "DELETE",
         is_disabled: request["State"] == state(true),
@@ -165,6 +160,10 @@ pub(super) fn state(is_disabled: bool) -> &'static str {
 
 pub(super) fn seconds(milliseconds: u64) -> f64 {
     milliseconds as f64 / 1000.0
+}
+
+pub(super) fn milliseconds(seconds: &Value) -> Option<u64> {
+    seconds.as_f64().map(|it| (it * 1000.0).round() as u64)
 }
 
 fn text(value: &Value) -> Option<String> {

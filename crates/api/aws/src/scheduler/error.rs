@@ -72,7 +72,7 @@ impl From<ScheduleError> for SchedulerError {
         let message = error.to_string();
         match error {
             E::NoGroup(_) | E::NoSchedule(_) => SchedulerError::NotFound(message),
-            E::GroupExists(_) | E::ScheduleExists(_) | E::GroupIsDeleting(_) => {
+            E::GroupExists(_) | E::ScheduleExists(_) | E::GroupIsDeleting(_) | E::Modified(_) => {
                 SchedulerError::Conflict(message)
             }
             E::TooManyGroups(_) => SchedulerError::Quota(message),

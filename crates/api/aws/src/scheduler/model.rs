@@ -61,6 +61,8 @@ const DEFINE_SCHEDULE: &[Field] = &[
     required("Target", &Shape::Structure(TARGET)),
     required("FlexibleTimeWindow", WINDOW),
     optional("ActionAfterCompletion", &Shape::Choice(&["NONE", "DELETE"])),
+    // AWS lacks this member. It makes an update conditional.
+    optional("LastModificationDate", &Shape::Timestamp),
     CLIENT_TOKEN,
 ];
 const SCHEDULE: &[Field] = &[

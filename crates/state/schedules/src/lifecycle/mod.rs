@@ -256,11 +256,11 @@ pub fn repeat_creation(
     Ok(Some(new))
 }
 
-/// A summary lacks the time at which the run ended, so the scheduled time stands in for it.
+/// If a summary lacks the time at which the run ended, the scheduled time stands in for it.
 fn last_run(summary: &Summary) -> Option<LastRun> {
     summary.last_run_at_ms.map(|at_ms| LastRun {
         scheduled_at_ms: at_ms,
-        ended_at_ms: at_ms,
+        ended_at_ms: summary.last_run_ended_at_ms.unwrap_or(at_ms),
         outcome: summary.last_outcome,
         failure: None,
     })
@@ -270,6 +270,7 @@ pub fn summary(schedule: &Schedule) -> Summary {
     let (next, last) = (schedule.next.as_ref(), schedule.last.as_ref());
     let common = Summary {
         last_run_at_ms: last.map(|it| it.scheduled_at_ms),
+        last_run_ended_at_ms: last.map(|it| it.ended_at_ms),
         last_outcome: last.map_or(0, |it| it.outcome),
         is_tombstone: schedule.definition.is_none(),
         token_digest: schedule.token_digest.clone(),

@@ -106,6 +106,7 @@ pub(super) fn switch(
         check_target(connection, &arn, &definition["Target"])?;
         "enabled"
     };
+    // The definition includes `LastModificationDate`, so the update cannot undo a later change.
     definition["State"] = state.to_uppercase().into();
     request(connection, (&arn, &schedule), Method::PUT, &definition)?;
     let result = json!({"arn": arn.to_string(), "state": state});

@@ -31,6 +31,19 @@ pub(super) struct ListArguments {
     #[arg(long, value_name = "TEXT")]
     prefix: Option<String>,
 
+    /// List only the schedules whose names contain this text, in upper or lower case
+    #[arg(long, value_name = "TEXT")]
+    search: Option<String>,
+
+    /// List only the schedules in this state
+    #[arg(long, value_parser = ["enabled", "disabled", "completed"])]
+    state: Option<String>,
+
+    /// List only the schedules whose last run had this outcome; `failing` selects every failed run,
+    /// including one that is being retried
+    #[arg(long, value_parser = ["failing", "enqueued", "dead-lettered", "dropped"])]
+    outcome: Option<String>,
+
     /// Maximum number of schedules to list
     #[arg(long, value_name = "COUNT", default_value_t = 1_000, value_parser = clap::value_parser!(u32).range(1..))]
     limit: u32,
@@ -64,7 +77,11 @@ pub(super) fn list(
             format!("&{name}={}", percent_encode(it))
         })
     };
-    let filters = parameter("group", &arguments.group) + &parameter("prefix", &arguments.prefix);
+    let filters = parameter("group", &arguments.group)
+        + &parameter("prefix", &arguments.prefix)
+        + &parameter("search", &arguments.search)
+        + &parameter("state", &arguments.state)
+        + &parameter("outcome", &arguments.outcome).replace('-', "_");
     let (mut all, limit) = (ScheduleList::default(), arguments.limit as usize);
     for _ in 0..PAGES_MAX {
         let length = (limit - all.schedules.len()).min(PAGE_LENGTH_MAX);
@@ -74,7 +91,7 @@ pub(super) fn list(
         let page = admin.get::<ScheduleList>(&path, TIMEOUT);
         let page = page.map_err(|error| admin.explain_older_node(error))?;
         all.schedules.extend(page.schedules);
-        all.next = page.next;
+        (all.next, all.total) = (page.next, all.total.or(page.total));
         if all.next.is_none() || all.schedules.len() >= limit {
             break;
         }
@@ -101,11 +118,10 @@ fn schedules_table(all: &ScheduleList) -> String {
         "OUTCOME",
     ]);
     for it in &all.schedules {
-        let timetable = Timetable::parse(&it.expression, &it.time_zone, None, None);
-        let time = |at_ms: Option<u64>| match (at_ms, &timetable) {
-            (Some(at_ms), Ok(timetable)) => timetable.format_local(at_ms),
-            (Some(at_ms), Err(_)) => format_utc(at_ms),
-            (None, _) => "-".to_owned(),
+        let time = |at_ms: Option<u64>| at_ms.map_or("-".to_owned(), |at_ms| local_time(it, at_ms));
+        let last_run = match (it.last_run_ended_at_ms, it.last_run_at_ms) {
+            (None, due @ Some(_)) => format!("due {}", time(due)),
+            (ended, _) => time(ended),
         };
         table.add_row([
             short_name(&it.group, &it.name).as_str(),
@@ -113,12 +129,21 @@ fn schedules_table(all: &ScheduleList) -> String {
             &it.expression,
             &describe_target(&it.target),
             &time(it.next_run_at_ms),
-            &time(it.last_run_at_ms),
+            &last_run,
             it.last_outcome.map_or("-", |outcome| outcome.text()),
         ]);
     }
-    let rest = "More schedules follow. Raise --limit, or select some with --group or --prefix.";
-    table::text(&table) + all.next.as_ref().map_or("", |_| rest)
+    let total = all.total.filter(|it| it.is_exact);
+    let total = total.map_or(String::new(), |it| format!(" ({} in all)", it.count));
+    let rest = format!(
+        "More schedules follow{total}. Raise --limit, or select some with --search or --outcome."
+    );
+    table::text(&table) + all.next.as_ref().map_or("", |_| &rest)
+}
+
+fn local_time(schedule: &ScheduleSummary, at_ms: u64) -> String {
+    let timetable = Timetable::parse(&schedule.expression, &schedule.time_zone, None, None);
+    timetable.map_or_else(|_| format_utc(at_ms), |it| it.format_local(at_ms))
 }
 
 fn state(schedule: &ScheduleSummary) -> &'static str {
@@ -217,7 +242,11 @@ fn runs(it: &ScheduleDetails) -> String {
     });
     let last = it.last_run.as_ref().map_or("none".to_owned(), |run| {
         let failure = run.failure.as_ref().map(reason).unwrap_or_default();
-        format!("{}, {}\n{failure}", run.scheduled.local, run.outcome.text())
+        let (ended, outcome) = (local_time(&it.summary, run.ended_at_ms), run.outcome.text());
+        format!(
+            "{ended}, {outcome} (scheduled for {})\n{failure}",
+            run.scheduled.local
+        )
     });
     let (enqueued, failed, skipped) = (it.counts.enqueued, it.counts.failed, it.counts.skipped);
     let counts = format!("{enqueued} enqueued, {failed} failed, {skipped} skipped");

@@ -338,5 +338,6 @@ fn request<'a>(
         token,
         base_url: "",
         is_declared: false,
+        based_on_ms: None,
     }
 }
