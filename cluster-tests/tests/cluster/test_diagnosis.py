@@ -114,6 +114,25 @@ def test_a_redrive_policy_without_effect_is_reported(node, shared_nodes):
     resolved(shared_nodes, source.arn)
 
 
+def test_a_loop_of_dead_letter_queues_is_reported(node, shared_nodes):
+    first, second = queue_at(node.endpoint, "first"), queue_at(node.endpoint, "second")
+    began = time.time()
+    for source, target in ((first, first), (second, first)):
+        policy = {"deadLetterTargetArn": target.arn, "maxReceiveCount": 3}
+        source.set(RedrivePolicy=json.dumps(policy))
+    assert listed_as(node, first) == "dead-letter loop"
+    found = diagnosed(shared_nodes, first.arn, "dead-letter-queue-missing", began)
+    assert (found["kind"], found["severity"]) == ("dead-letter-loop", "critical")
+    assert "its own dead-letter queue" in found["cause"]
+    assert not problems(node, second.arn)
+    first.set(RedrivePolicy=json.dumps({"deadLetterTargetArn": second.arn, "maxReceiveCount": 3}))
+    found = diagnosed(shared_nodes, second.arn, "dead-letter-queue-missing", began)
+    assert "first leads back to this queue" in found["cause"]
+    first.set(RedrivePolicy="")
+    resolved(shared_nodes, first.arn)
+    resolved(shared_nodes, second.arn)
+
+
 def test_a_failing_function_is_a_problem_of_its_queue(node, shared_nodes, web):
     web.route("/resize", lambda _request: Response(429))
     queue = queue_at(node.endpoint, "images")

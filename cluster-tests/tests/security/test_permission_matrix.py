@@ -9,7 +9,7 @@ import json
 import re
 import time
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 import pytest
 
@@ -584,6 +584,7 @@ ADMIN = {
     ("GET", "/health/live"): None,
     ("GET", "/health/ready"): None,
     ("GET", "/session"): None,
+    ("POST", "/session/permissions"): None,
     ("POST", "/topics/{account}/{name}/match"): "GetStatus",
     ("GET", "/access"): None,
     ("POST", "/access"): None,
@@ -653,6 +654,8 @@ def test_admin_routes(matrix):
         request = Request(method, host, path)
         if method == "POST":
             request = Request(method, host, path, (), {"content-type": "application/json"}, body)
+        if path == "/session/permissions":
+            request = replace(request, body=b'{"checks": []}')
         if permission is None:
             set_policy(m.iam, "caller", allow("*") if path == "/access" else deny("*"))
             assert m.signer.sign(request).send().status == (403 if path == "/access" else 200)

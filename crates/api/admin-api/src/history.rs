@@ -25,6 +25,10 @@ pub struct History {
     pub received: Vec<Option<u32>>,
     /// The number of messages deleted during the interval.
     pub deleted: Vec<Option<u32>>,
+    /// The reason that the node cannot confirm this response, which may then be out of date.
+    /// Omitted if the response is current.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stale: Option<String>,
 }
 
 /// The outcomes of the messages of a topic or a function at regular intervals, oldest first. All

@@ -10,6 +10,10 @@ pub struct ProblemList {
     pub problems: Vec<ResourceProblem>,
     /// The total number of problems, including any that are not listed.
     pub problem_count: usize,
+    /// The reason that the node cannot confirm this response, which may then be out of date.
+    /// Omitted if the response is current.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stale: Option<String>,
 }
 
 /// A problem and the resource that has it.
@@ -32,8 +36,8 @@ pub struct Diagnosis {
     /// closest of these.
     pub problem: Problem,
     /// The exact kind of problem. This is the value of `problem`, or one of `paused`, `limited`,
-    /// `queue-full`, `expiry-risk`, `stalled-redrive` and `inactive-controls`. For a schedule group,
-    /// it is `failing-schedules`, `waiting-schedules` or `lost-runs`. Later versions may add values.
+    /// `queue-full`, `expiry-risk`, `stalled-redrive`, `inactive-controls` and `dead-letter-loop`.
+    /// For a schedule group, it is `failing-schedules`, `waiting-schedules` or `lost-runs`. Later versions may add values.
     /// Older nodes omit the field.
     #[serde(default)]
     pub kind: String,

@@ -38,6 +38,10 @@ pub struct QueueList {
     /// The sums over all matching queues.
     #[serde(default)]
     pub totals: QueueTotals,
+    /// The reason that the node cannot confirm this response, which may then be out of date.
+    /// Omitted if the response is current.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stale: Option<String>,
 }
 
 /// The message counts and rates of several queues together.
@@ -66,7 +70,7 @@ pub struct QueueSummary {
     pub account: String,
     /// The region of the queue.
     pub region: String,
-    /// The queue's most serious problem. Null if the queue is healthy.
+    /// The queue's most serious problem. Null if none is known.
     pub problem: Option<Problem>,
     /// The most serious of the problems that version 0.2 knows. That version sends only this field,
     /// and its programs fail on any other value.
@@ -110,6 +114,10 @@ pub struct QueueSummary {
     /// first. An element is null if nothing was recorded. Omitted unless the request sets `trends`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trend: Option<Vec<Option<u64>>>,
+    /// The reason that the node cannot confirm this response, which may then be out of date.
+    /// Omitted if the response is current.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stale: Option<String>,
 }
 
 impl QueueSummary {
@@ -170,6 +178,10 @@ pub struct QueueClients {
     pub senders: Vec<Client>,
     /// The clients that receive messages, busiest first.
     pub receivers: Vec<Client>,
+    /// The reason that the node cannot confirm this response, which may then be out of date.
+    /// Omitted if the response is current.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stale: Option<String>,
 }
 
 /// The recent activity of one principal at one address.

@@ -1,4 +1,4 @@
-//! Types for `GET /session`, which tells a client whether it must sign in and who it is.
+//! Types for `/session`, which tells a client whether it must sign in, who it is and what it may do.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -35,6 +35,35 @@ pub enum AuthenticationMode {
     Prepared,
     /// Every request needs credentials.
     Enabled,
+}
+
+/// Maximum number of checks in a request.
+pub const CHECKS_MAX: usize = 200;
+
+/// The body of `POST /session/permissions`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PermissionChecks {
+    /// Up to 200 checks.
+    pub checks: Vec<PermissionCheck>,
+}
+
+/// An action on a resource.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PermissionCheck {
+    /// The ARN of the resource. One that ends with `*` stands for a resource of any name.
+    pub resource: String,
+    /// The name of the permission, such as `sqs:SendMessage`.
+    pub action: String,
+}
+
+/// The response to `POST /session/permissions`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Permissions {
+    /// The result of each check. It is also true if the decision depends on the parameters of the
+    /// request, such as its tags.
+    pub allowed: Vec<bool>,
 }
 
 /// A verified identity.

@@ -36,6 +36,7 @@ mod reply;
 mod router;
 mod routes;
 mod running;
+mod staleness;
 mod state;
 mod subscription_watch;
 mod visible_queues;

@@ -235,24 +235,18 @@ impl Operation for RouteCall<'_> {
         let (Some(account), Some(region), Some(name)) = (account, self.region(), name) else {
             return Ok(loaded);
         };
-        let found = match rule {
-            Rule::Messages(_) => {
-                let running = self.state.running().ok_or(AccessError::Unavailable)?;
-                running
-                    .node
-                    .gateway()
-                    .confirmed_queue(account, region, name)
-                    .await
-            }
-            // This lookup only reads the local replica, so it works without a quorum.
+        let arn = QueueArn {
+            region,
+            account,
+            name,
+        };
+        // The local replica answers without a quorum, but it cannot rule out that a queue exists.
+        let found = match (rule, call.backend.recipient(&arn).await) {
+            (Rule::Queue(_), Ok(queue)) => Ok(queue),
             _ => {
-                call.backend
-                    .recipient(&QueueArn {
-                        region,
-                        account,
-                        name,
-                    })
-                    .await
+                let running = self.state.running().ok_or(AccessError::Unavailable)?;
+                let gateway = running.node.gateway();
+                (gateway.confirmed_queue(arn.account, arn.region, arn.name)).await
             }
         };
         loaded.target.queue = match found {

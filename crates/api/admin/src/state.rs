@@ -13,7 +13,7 @@ use crate::metrics::{
 use crate::outcomes::published;
 use crate::running::Running;
 use crate::subscription_watch::SubscriptionWatch;
-use crate::{AuthenticationSettings, OwnerToken, handover, quotas};
+use crate::{AuthenticationSettings, OwnerToken, handover, quotas, staleness};
 
 /// The state of the resources that `--resources` declares.
 #[derive(Clone, Debug)]
@@ -77,6 +77,13 @@ impl AdminState {
     pub async fn settled_health(&self) -> Health {
         let check = || std::future::ready(self.health());
         self.settled(check, |health| health.lacks_leader).await
+    }
+
+    /// Returns the reason that this node cannot confirm its copy of the queues, if there is one.
+    pub(crate) async fn staleness(&self) -> Option<String> {
+        let node = self.running()?.node;
+        let check = || std::future::ready(node.observer.status());
+        staleness::of(&self.settled(check, staleness::awaits_election).await)
     }
 
     /// Runs `check`, and repeats it for a short time while `lacks_leader` holds for the result. If

@@ -53,7 +53,7 @@ pub(crate) async fn visible_topics(
     Ok(visible)
 }
 
-fn topic<'a>(
+pub(crate) fn topic<'a>(
     call: &'a Call<'_>,
     account: &'a AccountId,
     region: &'a Region,

@@ -45,4 +45,6 @@ pub use self::lambda::MappingAuthorizer;
 pub use self::port::{ActionCounts, AdminEndpoint, InternalClient, LIMITS, Server, ServerHandle};
 pub use self::protocol::ResponseClass;
 pub use self::scheduler::schedule_denial;
-pub use self::sns::{MatchError, TopicCounters, TopicCounts, authorize_redelivery, may_deliver};
+pub use self::sns::{
+    MatchError, TopicCounters, TopicCounts, authorize_redelivery, may_deliver, topic_policy,
+};

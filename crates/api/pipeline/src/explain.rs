@@ -1,4 +1,4 @@
-//! Simulates the authorization of an operation, for `squorum policy explain`.
+//! Simulates the authorization of an operation, for `squorum policy explain` and the console.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,8 +14,12 @@ use squorum_types::{AccountId, Region};
 use crate::Backend;
 use crate::authorize::{AuthorizationOutcome, Evaluator};
 use crate::{
-    AccessError, Call, ConditionKeys, Operation, Permission, Pipeline, Request, Requester,
+    AccessError, AccessRequest, Call, ConditionKeys, Operation, Permission, Pipeline, Request,
+    Requester,
 };
+
+/// The prefixes of the condition keys whose values come from a request's parameters.
+const PARAMETER_KEYS: [&str; 4] = ["aws:requesttag/", "aws:tagkeys", "sns:", "lambda:"];
 
 /// The principal and context of a simulated request.
 #[derive(Debug)]
@@ -104,6 +108,25 @@ impl Pipeline {
             unused_keys: unused_keys.collect(),
             missing_keys: read.into_iter().filter(|it| !it.1).map(|it| it.0).collect(),
         })
+    }
+}
+
+impl Call<'_> {
+    /// Like [`Call::allows`], but for a request that has not been made yet. Also returns `true` if
+    /// a condition depends on that request's parameters, or on tags that `access` cannot load.
+    pub fn may_allow(
+        &self,
+        permission: &str,
+        access: &AccessRequest<'_>,
+    ) -> Result<bool, AccessError> {
+        let is_unknown = |key: &String| {
+            (PARAMETER_KEYS.iter()).any(|prefix| key.starts_with(prefix))
+                || (key.starts_with("aws:resourcetag/") && access.resource.tags.is_none())
+        };
+        let keys = KeyOverrides::new(&[]);
+        let evaluator = Evaluator::for_request(self.request, &self.requester);
+        let outcome = evaluator.evaluate(permission, access, Some(&keys))?;
+        Ok(outcome.denial().is_none() || keys.read.into_inner().keys().any(is_unknown))
     }
 }
 

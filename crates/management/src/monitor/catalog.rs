@@ -13,6 +13,8 @@ use super::Subscribers;
 
 /// Number of queues to read from the state store at a time.
 const PAGE_ROWS: usize = 1_000;
+/// Maximum length of a cycle of dead-letter queues that is detected.
+const CHAIN_MAX: usize = 8;
 
 #[derive(Debug, Default)]
 pub(super) struct Catalog {
@@ -44,6 +46,8 @@ pub(super) enum Redrive {
         target_retention_seconds: u32,
     },
     TargetMissing,
+    /// The policy leads back to the queue, directly or through other dead-letter queues.
+    Circular,
     /// The target's redrive allow policy excludes the queue.
     Denied {
         target_modified_at: Timestamp,
@@ -105,6 +109,9 @@ impl Catalog {
             let Some(target) = find(&policy.target) else {
                 return Redrive::TargetMissing;
             };
+            if leads_back(queue, find) {
+                return Redrive::Circular;
+            }
             targets.insert(target.id);
             match target.attributes.allows_redrive_from(&queue.arn()) {
                 true => Redrive::Works {
@@ -137,6 +144,16 @@ impl Catalog {
             subscribers,
         }
     }
+}
+
+/// Returns `true` if the dead letters of `queue` return to it.
+fn leads_back<'a>(
+    queue: &'a Arc<QueueInfo>,
+    find: impl Fn(&QueueArn) -> Option<&'a Arc<QueueInfo>>,
+) -> bool {
+    let next = |it: &&Arc<QueueInfo>| find(&it.attributes.redrive_policy.as_ref()?.target);
+    let chain = std::iter::successors(next(&queue), next);
+    chain.take(CHAIN_MAX).any(|it| it.id == queue.id)
 }
 
 /// The keys and values of each queue's tags that have the prefix of a control.

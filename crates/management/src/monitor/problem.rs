@@ -20,6 +20,7 @@ pub struct Diagnosis {
 pub enum Problem {
     DeadLetterQueueMissing,
     DeadLetterQueueDenied,
+    DeadLetterLoop,
     FailingFunction(Box<JobReport>),
     BlockedGroup(Box<StuckMessage>),
     PoisonMessage(Box<StuckMessage>),
@@ -71,6 +72,7 @@ impl Problem {
             Problem::Limited => Some(12),
             Problem::RetriesOutlastRetention(_) => Some(13),
             Problem::InactiveControls => Some(14),
+            Problem::DeadLetterLoop => Some(15),
             Problem::FailingFunction(_)
             | Problem::BlockedGroup(_)
             | Problem::PoisonMessage(_)

@@ -46,6 +46,7 @@ fn encode_problem(queue: QueueId, diagnosis: &Diagnosis) -> proto::QueueProblem 
     let problem = match &diagnosis.problem {
         Problem::DeadLetterQueueMissing => Kind::DeadLetterQueueMissing(Nothing {}),
         Problem::DeadLetterQueueDenied => Kind::DeadLetterQueueDenied(Nothing {}),
+        Problem::DeadLetterLoop => Kind::DeadLetterLoop(Nothing {}),
         Problem::FailingFunction(job) => Kind::FailingFunction((**job).clone()),
         Problem::BlockedGroup(message) => Kind::BlockedGroup(encode_stuck(queue, message)),
         Problem::PoisonMessage(message) => Kind::PoisonMessage(encode_stuck(queue, message)),
@@ -81,6 +82,7 @@ pub(super) fn decode_problem(message: proto::QueueProblem) -> Option<Diagnosis> 
     let problem = match message.problem? {
         Kind::DeadLetterQueueMissing(_) => Problem::DeadLetterQueueMissing,
         Kind::DeadLetterQueueDenied(_) => Problem::DeadLetterQueueDenied,
+        Kind::DeadLetterLoop(_) => Problem::DeadLetterLoop,
         Kind::FailingFunction(job) => Problem::FailingFunction(Box::new(job)),
         Kind::BlockedGroup(message) => Problem::BlockedGroup(Box::new(decode_stuck(message))),
         Kind::PoisonMessage(message) => Problem::PoisonMessage(Box::new(decode_stuck(message))),
@@ -157,6 +159,7 @@ mod tests {
         let problems = [
             Problem::DeadLetterQueueMissing,
             Problem::DeadLetterQueueDenied,
+            Problem::DeadLetterLoop,
             Problem::FailingFunction(Box::default()),
             Problem::BlockedGroup(stuck.clone()),
             Problem::PoisonMessage(stuck),

@@ -46,7 +46,7 @@ pub use self::budget::{Budget, OverBudget};
 pub use self::caller::Identity;
 pub use self::decision::{PolicyDecision, PolicyType, Reason};
 pub use self::error::PolicyError;
-pub use self::evaluate::{evaluate, evaluate_within};
+pub use self::evaluate::{allows_somewhere, evaluate, evaluate_within};
 pub use self::key::{KeyValue, Keys};
 pub use self::policy::{Policy, PolicyKind};
 pub use self::principal::{AttachedPolicy, Principal};

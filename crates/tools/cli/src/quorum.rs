@@ -1,4 +1,4 @@
-//! Tells the user when a node has no quorum.
+//! Tells the user when a node has no quorum, or cannot confirm what it reports.
 
 use std::time::Duration;
 
@@ -30,16 +30,14 @@ pub(crate) fn means_lost(not_ready_reason: &str) -> bool {
     not_ready_reason.contains("reach a majority")
 }
 
-/// Prints a warning and returns `true` if the node that supplied some counts has no quorum.
-pub(crate) fn warn_if_lost(admin: &AdminClient) -> bool {
-    let is_lost = is_lost(admin);
-    if is_lost {
-        complain(
-            "WARNING: This node has no quorum, so it cannot serve clients. The counts and \
-             problems that it reports may be out of date. Run `squorum status` for details.\n",
-        );
+/// Prints a warning if the node could not confirm its response. `stale` is the reason that it gave.
+pub(crate) fn warn_if_stale(stale: Option<&str>) {
+    if let Some(reason) = stale {
+        complain(format!(
+            "WARNING: The counts and problems may be out of date, because {reason}. Run \
+             `squorum status` for details.\n"
+        ));
     }
-    is_lost
 }
 
 /// Adds the cause to the error of an unavailable node, if the cause is a lost quorum.

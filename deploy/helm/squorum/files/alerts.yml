@@ -209,12 +209,12 @@ groups:
           description: "The first message of the group keeps failing or is overdue. Fix the consumer or delete the message. Run `squorum queue show {{ $labels.account }}/{{ $labels.region }}/{{ $labels.queue }}` for details."
 
       - alert: SquorumRedrivePolicyBroken
-        expr: min by (account, region, queue) (squorum_queue_problem_start_time_seconds{problem=~"dead-letter-queue-missing|dead-letter-queue-denied"})
+        expr: min by (account, region, queue) (squorum_queue_problem_start_time_seconds{problem=~"dead-letter-queue-missing|dead-letter-queue-denied|dead-letter-loop"})
         labels:
           severity: critical
         annotations:
           summary: "The redrive policy of {{ $labels.queue }} has had no effect since {{ $value | humanizeTimestamp }}"
-          description: "The dead-letter queue does not exist, or does not allow this queue. Create it, or change its RedriveAllowPolicy. Run `squorum queue show {{ $labels.account }}/{{ $labels.region }}/{{ $labels.queue }}` for details."
+          description: "The dead-letter queue does not exist, does not allow this queue, or leads back to it. Create it, or change its RedriveAllowPolicy or the redrive policy. Run `squorum queue show {{ $labels.account }}/{{ $labels.region }}/{{ $labels.queue }}` for details."
 
       - alert: SquorumMappingBroken
         expr: min by (account, region, queue) (squorum_queue_problem_start_time_seconds{problem="failing-function"})

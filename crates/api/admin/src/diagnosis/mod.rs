@@ -106,5 +106,6 @@ pub(crate) fn all(
     ProblemList {
         problems: problems.collect(),
         problem_count,
+        stale: None,
     }
 }

@@ -20,7 +20,7 @@ const REDRIVE_ADVICE: &str = "Fix the causes that `squorum queue causes` lists f
 /// messages, and a stalled redrive and the other problems of delivery controls as a backlog.
 pub(crate) fn kind_of(problem: &Problem) -> Kind {
     match problem {
-        Problem::DeadLetterQueueMissing => Kind::DeadLetterQueueMissing,
+        Problem::DeadLetterQueueMissing | Problem::DeadLetterLoop => Kind::DeadLetterQueueMissing,
         Problem::DeadLetterQueueDenied => Kind::DeadLetterQueueDenied,
         Problem::FailingFunction(_) => Kind::FailingFunction,
         Problem::BlockedGroup(_) => Kind::BlockedGroup,
@@ -89,6 +89,7 @@ pub(crate) fn explain(
     match &found.problem {
         Problem::DeadLetterQueueMissing => subject.missing_target(),
         Problem::DeadLetterQueueDenied => subject.denied_target(),
+        Problem::DeadLetterLoop => subject.dead_letter_loop(),
         Problem::FailingFunction(job) => of_job(job),
         Problem::BlockedGroup(message) => subject.blocked_group(message),
         Problem::PoisonMessage(message) => subject.poison_message(message),
@@ -147,6 +148,25 @@ impl Subject<'_> {
             "Add this queue to that policy, or choose another dead-letter queue.",
             None,
         )
+    }
+
+    fn dead_letter_loop(&self) -> Diagnosis {
+        let path = match self.target == self.name {
+            true => "The queue is its own dead-letter queue.".to_owned(),
+            false => format!(
+                "The dead-letter queue {} leads back to this queue.",
+                self.target_name
+            ),
+        };
+        let cause = format!(
+            "{path} A message that has reached maxReceiveCount may never be delivered again."
+        );
+        let next_step = "Choose another dead-letter queue, or remove the redrive policy.";
+        Diagnosis {
+            kind: "dead-letter-loop".to_owned(),
+            title: "dead-letter loop".to_owned(),
+            ..self.diagnosis(cause, next_step, None)
+        }
     }
 
     fn blocked_group(&self, message: &StuckMessage) -> Diagnosis {

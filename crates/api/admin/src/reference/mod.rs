@@ -72,7 +72,9 @@ needs authentication also accepts only the owner token while it is starting. Any
 `/metrics` without credentials while it is starting.
 
 While authentication is disabled, `/status`, `/metrics`, `/problems`, `/history` and the `/queues` routes that need
-only `squorum:GetStatus` work without a quorum, although their counts may then be out of date. A node that may serve
+only `squorum:GetStatus` work without a quorum. If the node cannot confirm its queues, counts and problems, the
+response has the field `stale`, which gives the reason. An empty list of problems then proves nothing. A request
+for a queue that the node does not know fails with 503 unless a quorum confirms its absence. A node that may serve
 without authentication keeps doing so on these routes if it was cut off before authentication was enabled.
 
 The node rejects an unauthenticated request that comes from a web page of another origin. Routes such as

@@ -20,10 +20,11 @@ use crate::state::AdminState;
 const TREND_POINTS_MAX: usize = 60;
 
 pub(crate) async fn of_cluster(State(state): State<AdminState>) -> Response {
-    match state.running() {
-        Some(running) => json(&to_history(&running.node.monitor.history(&[None]).await[0])),
-        None => starting(&state),
-    }
+    let Some(running) = state.running() else {
+        return starting(&state);
+    };
+    let series = running.node.monitor.history(&[None]).await;
+    json(&to_history(&series[0], state.staleness().await))
 }
 
 pub(crate) async fn of_queue(
@@ -34,7 +35,7 @@ pub(crate) async fn of_queue(
     match existing(&state, &target) {
         Ok((running, queue)) => {
             let series = running.node.monitor.history(&[Some(queue.id)]).await;
-            json(&to_history(&series[0]))
+            json(&to_history(&series[0], state.staleness().await))
         }
         Err(response) => *response,
     }
@@ -76,7 +77,7 @@ async fn of_subject(state: &AdminState, subject: &str) -> Response {
     json(&outcomes::to_history(&series))
 }
 
-fn to_history(series: &Series) -> History {
+fn to_history(series: &Series, stale: Option<String>) -> History {
     let values = |field: fn(Sample) -> u32| series.samples.iter().map(|it| it.map(field)).collect();
     History {
         start_ms: series.start.0,
@@ -88,6 +89,7 @@ fn to_history(series: &Series) -> History {
         sent: values(|it| it.sent),
         received: values(|it| it.received),
         deleted: values(|it| it.deleted),
+        stale,
     }
 }
 

@@ -13,6 +13,7 @@ mod keys;
 mod messages;
 mod metrics;
 mod nodes;
+mod permissions;
 mod policy;
 mod problems;
 mod queues;

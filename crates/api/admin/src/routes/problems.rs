@@ -5,6 +5,7 @@ use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
+use squorum_admin_api::problems::ProblemList;
 use squorum_admin_api::queues::LIMIT;
 use squorum_management::monitor::Freshness;
 use squorum_types::service::Authorized;
@@ -35,11 +36,9 @@ pub(crate) async fn list(
             "limit must be a number from 1 to 10000",
         ));
     }
+    let stale = state.staleness().await;
     let overview = overview(&state, Freshness::Recent).await?;
-    Ok(json(&diagnosis::all(
-        &overview,
-        &state.subscriptions,
-        target.visible_queues.as_ref(),
-        limit,
-    )))
+    let visible = target.visible_queues.as_ref();
+    let list = diagnosis::all(&overview, &state.subscriptions, visible, limit);
+    Ok(json(&ProblemList { stale, ..list }))
 }

@@ -8,13 +8,14 @@ use serde::Deserialize;
 use squorum_admin_api::status::{Certificate, CertificatePurpose, StatusReport};
 use squorum_admin_api::{PartitionLocation, QueueLocation};
 use squorum_management::{PartitionPlacement, certificate_finding};
-use squorum_node::{ClusterStatus, FindingKind, status_during_startup};
+use squorum_node::status_during_startup;
 use squorum_records::Records;
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueName, Region};
 
 use super::response::{json, rejection};
 use crate::quotas;
+use crate::staleness::awaits_election;
 use crate::state::AdminState;
 
 /// Returns the cluster status. The HTTP status is 200 even if the cluster is unhealthy.
@@ -75,12 +76,6 @@ fn certificates(state: &AdminState) -> Vec<Certificate> {
         })
     });
     certificates.collect()
-}
-
-/// Returns `true` if a group has no leader, but enough members are alive to elect one.
-fn awaits_election(status: &ClusterStatus) -> bool {
-    let has = |kind| status.findings.iter().any(|it| it.kind() == Some(kind));
-    has(FindingKind::NoLeader) && !has(FindingKind::NoQuorum)
 }
 
 /// The query parameters that identify a queue.

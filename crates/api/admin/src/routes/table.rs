@@ -22,7 +22,7 @@ use squorum_admin_api::restore::{
 };
 use squorum_admin_api::schedules::{RoleCheck, ScheduleDetails, ScheduleList, ScheduleSummary};
 use squorum_admin_api::scrub::{ScrubOverview, ScrubStarted, ScrubStep};
-use squorum_admin_api::session::Session as SessionReport;
+use squorum_admin_api::session::{PermissionChecks, Permissions, Session as SessionReport};
 use squorum_admin_api::status::StatusReport;
 use squorum_admin_api::topic_match::{MatchRequest, TopicMatches};
 use squorum_admin_api::topics::{TopicDetails, TopicList};
@@ -39,9 +39,9 @@ use super::route::Rule::{
 };
 use super::route::{CallHandler, Route};
 use super::{
-    access, backup, functions, health, history, keys, messages, metrics, nodes, policy, problems,
-    queues, rebalance, recovery, restore, schedules, scrub, session, status, stop, topic_match,
-    topics, upgrade,
+    access, backup, functions, health, history, keys, messages, metrics, nodes, permissions,
+    policy, problems, queues, rebalance, recovery, restore, schedules, scrub, session, status,
+    stop, topic_match, topics, upgrade,
 };
 use crate::hosts::Hosts;
 
@@ -244,15 +244,19 @@ fn peeking() -> Vec<Route> {
                 Text.named("state", "The state of the messages to return: `visible`, `in-flight`, \
                     `delayed` or `all`. Defaults to `all` if `id` is set, and to `visible` \
                     otherwise."),
-                Text.named("id", "Returns only the message with this ID. The search needs no \
-                    decryption, and ends when the message is found."),
+                Text.named("id", "Returns only the messages whose ID is this text, or starts with \
+                    these eight or more characters. The search needs no decryption."),
                 Integer.named("limit", "The maximum number of messages to return, from 1 to \
                     1,000. Defaults to 10."),
                 Integer.named("time_limit_ms", "The time after which the page ends, from 50 to \
                     2,000. Defaults to 2,000. Use a low value to show the progress of a search."),
                 Text.named("token", "To fetch the next page, set this to the `next_token` value \
                     from the previous response."),
-                Text.named("body", "Returns only messages whose body contains this text."),
+                Text.named("body", "Returns only messages whose body contains exactly this text."),
+                Text.named("search", "Returns only messages whose ID starts with this text, or \
+                    whose body contains it, ignoring case, JSON escapes and the amount of white \
+                    space. Of an SNS notification, only the message, the subject and the attribute \
+                    values are searched."),
                 Text.named("cause", "Returns only the dead letters in the group with this `id`, as \
                     listed by the `causes` route."),
                 Family.named("attribute.NAME", "Returns only messages in which the attribute \
@@ -420,6 +424,13 @@ fn schedules() -> Vec<Route> {
                 REGION,
                 Text.named("group", "Returns only the schedules of this group."),
                 Text.named("prefix", "Returns only the schedules whose names start with this text."),
+                Text.named("search", "Returns only the schedules whose names contain this text, \
+                    in upper or lower case."),
+                Text.named("state", "Returns only the schedules in this state: `enabled`, \
+                    `disabled` or `completed`."),
+                Text.named("outcome", "Returns only the schedules whose last run was `enqueued`, \
+                    `dead_lettered` or `dropped`. `failing` selects the last two, and the \
+                    schedules whose pending run is being retried."),
                 Integer.named("limit", "The maximum number of schedules to return, from 1 to \
                     1,000. Defaults to 100."),
                 Text.named("after", "To fetch the next page, set this to the `next` value from \
@@ -506,6 +517,14 @@ fn security() -> Vec<Route> {
             .details("An unsigned request needs no quorum. If the request is signed, the \
                 signature is verified, but the caller needs no permission.")
             .response::<SessionReport>(),
+        Route::post_with_call("/session/permissions", Session, &[],
+            |call, request| Box::pin(permissions::check(call, request)))
+            .read_only()
+            .summary("Tells the caller which actions its policies allow.")
+            .details("The console uses this route to decide which actions to offer. The caller \
+                needs no permission, but must sign the request if authentication is enabled.")
+            .request::<PermissionChecks>()
+            .response::<Permissions>(),
     ]
 }
 

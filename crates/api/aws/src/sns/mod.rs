@@ -53,6 +53,7 @@ pub use self::metrics::{TopicCounters, TopicCounts};
 pub(crate) use self::operation::{Operation, unknown_action};
 pub(crate) use self::scheduled::ScheduledPublish;
 use self::signing::Signing;
+pub use self::topic::topic_policy;
 
 /// The service name in the credential scope of a SigV4 signature.
 pub(crate) const SERVICE: &str = "sns";

@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use squorum_identities::named_principals;
-use squorum_pipeline::Resource;
+use squorum_pipeline::{AccessError, Resource};
 use squorum_policy::Policy;
 use squorum_proto::topic as proto;
 use squorum_records::TypedRecords;
@@ -25,6 +25,15 @@ pub(super) struct Topic {
     /// The topic's access policy, parsed when the record was read. This is `None` for a topic that
     /// is still being created.
     pub(super) policy: Option<Arc<Policy>>,
+}
+
+/// Returns the access policy of a topic, or `None` if the topic does not exist.
+pub fn topic_policy(
+    records: &dyn Records,
+    arn: &TopicArn,
+) -> Result<Option<Arc<Policy>>, AccessError> {
+    let topic = Topic::read(records, arn).map_err(|_| AccessError::Unavailable)?;
+    Ok(topic.and_then(|it| it.policy))
 }
 
 impl Topic {

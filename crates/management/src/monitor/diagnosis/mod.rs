@@ -91,6 +91,10 @@ impl Evidence<'_> {
                 Problem::DeadLetterQueueMissing,
                 since.max(self.entry.queue.modified_at),
             )),
+            Redrive::Circular => Some((
+                Problem::DeadLetterLoop,
+                since.max(self.entry.queue.modified_at),
+            )),
             Redrive::Denied { target_modified_at } => Some((
                 Problem::DeadLetterQueueDenied,
                 since.max(target_modified_at),

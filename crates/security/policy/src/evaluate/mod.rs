@@ -26,7 +26,9 @@ use crate::condition::Effect;
 use crate::context::Context;
 use crate::policy::{AppliesTo, PrincipalMatch, is_owner};
 use crate::values::Arn;
-use crate::{AttachedPolicy, Budget, Identity, OverBudget, PolicyDecision, PolicyType, Request};
+use crate::{
+    AttachedPolicy, Budget, Identity, OverBudget, PolicyDecision, PolicyType, Principal, Request,
+};
 
 /// Evaluates all policies that apply to a request. The request is denied if the evaluation exceeds
 /// its [`Budget`].
@@ -52,6 +54,26 @@ pub fn evaluate_within(
     let decision = decide(request, &context).unwrap_or_else(DecisionRef::Denied);
     budget.check()?;
     Ok(decision.into())
+}
+
+/// Returns `true` if the principal's own policies allow `action` on any resource, under any
+/// condition. This never grants access. It only tells whether the action is worth trying.
+pub fn allows_somewhere(principal: &Principal, action: &str) -> bool {
+    let context = Context {
+        caller: principal.caller(),
+        keys: &(),
+        action: permission(action),
+        resource: None,
+        resource_account: "",
+        budget: &Budget::default(),
+    };
+    let allows = |policies: &[AttachedPolicy]| {
+        let mut statements = policies.iter().flat_map(|it| it.policy.statements());
+        statements.any(|it| it.effect == Effect::Allow && it.matches_action(&context))
+    };
+    (principal.identity == Identity::Root || allows(&principal.policies))
+        && (principal.boundary.as_ref()).is_none_or(|it| allows(slice::from_ref(it)))
+        && principal.session_policies.as_deref().is_none_or(allows)
 }
 
 /// Checks every policy for an explicit deny, then checks that all required policies allow the

@@ -98,13 +98,17 @@ impl Statement {
     /// principal is checked separately.
     pub(crate) fn matches(&self, context: &Context<'_>) -> bool {
         let resources = self.resources.as_ref();
-        self.actions.matches_with(|action| action.matches(context))
+        self.matches_action(context)
             && resources
                 .is_none_or(|resources| resources.matches_with(|pattern| pattern.matches(context)))
             && self
                 .conditions
                 .iter()
                 .all(|condition| condition.holds(context, self.effect))
+    }
+
+    pub(crate) fn matches_action(&self, context: &Context<'_>) -> bool {
+        self.actions.matches_with(|action| action.matches(context))
     }
 }
 

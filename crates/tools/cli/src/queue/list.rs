@@ -85,7 +85,7 @@ pub(super) fn run(
         list => list?,
     };
     list.queues.iter_mut().for_each(QueueSummary::upgrade);
-    let has_no_quorum = quorum::warn_if_lost(admin);
+    quorum::warn_if_stale(list.stale.as_deref());
     if output == Output::Json {
         return json_line(&list).map_err(RequestError::other);
     }
@@ -108,8 +108,8 @@ pub(super) fn run(
     let has_group_problem = others.problems.iter().any(is_of_group);
     let [drops, others] = [true, false]
         .map(|has_drops| render(&others, |list| failing_subscriptions(list, has_drops)));
-    let without_problems = match (has_no_quorum, drops.is_empty() && others.is_empty()) {
-        (true, _) => "Problems cannot be ruled out without a quorum",
+    let without_problems = match (list.stale.is_some(), drops.is_empty() && others.is_empty()) {
+        (true, _) => "Problems cannot be ruled out",
         (false, false) if has_group_problem => "No queue has a problem, but a schedule group does",
         (false, false) => "No queue has a problem, but a subscription is failing",
         (false, true) => "No problems were found",

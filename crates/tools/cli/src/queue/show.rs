@@ -24,7 +24,7 @@ pub(super) fn run(
         ))
     })?;
     summary.upgrade();
-    quorum::warn_if_lost(admin);
+    quorum::warn_if_stale(summary.stale.as_deref());
     if output == Output::Json {
         return json_line(&summary).map_err(RequestError::other);
     }

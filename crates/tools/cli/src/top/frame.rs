@@ -65,6 +65,9 @@ pub(super) fn lines(snapshot: &Snapshot, stale: Option<(&RequestError, Duration)
         lines.extend(totals(list, snapshot.has_totals));
         let gaps = uncounted_shards(&list.uncounted_shards);
         lines.extend(gaps.lines().map(|text| line(Tone::Warning, text)));
+        let stale =
+            (list.stale.iter()).map(|it| format!("These may be out of date, because {it}."));
+        lines.extend(stale.map(|text| line(Tone::Warning, &text)));
         lines.push(line(Tone::Plain, ""));
         lines.extend(queues(list));
     }

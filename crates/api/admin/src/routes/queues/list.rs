@@ -53,6 +53,7 @@ pub(crate) async fn list(
     } else {
         Freshness::Current
     };
+    let stale = state.staleness().await;
     let overview = overview(&state, freshness).await?;
     let tagged = match parameters.tag.clone() {
         Some(tag) => Some(running.node.monitor.queues_with_tag(tag).await),
@@ -75,7 +76,7 @@ pub(crate) async fn list(
     let with_trend = Vec::from_iter(with_trend.map(|queue| Some(queue.queue.id)));
     let series = running.node.monitor.history(&with_trend).await;
     let page = page.iter().enumerate().map(|(index, queue)| {
-        let mut summary = to_summary(queue, overview.at);
+        let mut summary = to_summary(queue, overview.at, stale.clone());
         summary.trend = series
             .get(index)
             .map(|it| history::trend(it, queue.messages.total()));
@@ -92,6 +93,7 @@ pub(crate) async fn list(
             .collect(),
         uncounted_shards: overview.uncounted_shards.iter().map(|it| it.0).collect(),
         totals,
+        stale,
     }))
 }
 

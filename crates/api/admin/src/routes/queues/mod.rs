@@ -42,6 +42,7 @@ pub(crate) async fn show(
     _: Query<QueueParameters>,
 ) -> Result<Response, Response> {
     let (running, queue) = existing(&state, &target).map_err(|response| *response)?;
+    let stale = state.staleness().await;
     let overview = overview(&state, Freshness::Current).await?;
     let found = overview.find(&queue).ok_or_else(not_found)?;
     // The overview of a large cluster may be a few seconds old, but one queue is cheap to count.
@@ -51,7 +52,7 @@ pub(crate) async fn show(
         messages,
         ..found.clone()
     };
-    let mut summary = summary::to_summary(&current, overview.at);
+    let mut summary = summary::to_summary(&current, overview.at, stale);
     if !uncounted.is_empty() {
         summary.uncounted_shards = Some(uncounted.iter().map(|shard| shard.0).collect());
     }
@@ -81,6 +82,7 @@ pub(crate) async fn clients(
     Ok(json(&QueueClients {
         senders: busiest(traffic.sent),
         receivers: busiest(traffic.received),
+        stale: state.staleness().await,
     }))
 }
 

@@ -10,7 +10,11 @@ use squorum_types::controls::{Control, Controls};
 
 use crate::diagnosis::{explain, kind_of, reported};
 
-pub(super) fn to_summary(overview: &QueueOverview, now: Timestamp) -> QueueSummary {
+pub(super) fn to_summary(
+    overview: &QueueOverview,
+    now: Timestamp,
+    stale: Option<String>,
+) -> QueueSummary {
     let (queue, messages, traffic) = (&overview.queue, &overview.messages, &overview.traffic);
     let policy = queue.attributes.redrive_policy.as_ref();
     let mut kinds = overview.problems.iter().map(|it| kind_of(&it.problem));
@@ -36,6 +40,7 @@ pub(super) fn to_summary(overview: &QueueOverview, now: Timestamp) -> QueueSumma
         is_dead_letter_queue: overview.is_dead_letter_queue,
         controls: in_effect(&queue.controls, now),
         trend: None,
+        stale,
     }
 }
 
