@@ -1,4 +1,5 @@
 import { render } from "preact";
+import { watchNode } from "./api/node";
 import { watchSession } from "./api/session";
 import { App } from "./shell/App";
 
@@ -6,5 +7,6 @@ const root = document.getElementById("app");
 if (root) {
   root.replaceChildren();
   render(<App />, root);
+  void watchNode();
   watchSession();
 }

@@ -136,6 +136,13 @@ class Console:
         self.submit(name, confirm)
         expect(self.dialog).to_have_count(0)
 
+    def refuse(self, name: str, label: str, reason: str) -> None:
+        """Submits a dialog that must blame the field `label`, and move the focus to it."""
+        self.submit(name)
+        alert = self.dialog.get_by_role("alert")
+        expect(alert).to_contain_text(re.compile(f"^{re.escape(label)}: .*{re.escape(reason)}"))
+        expect(self.dialog.locator(":focus")).to_have_attribute("aria-invalid", "true")
+
     def finish(self, summary: str) -> None:
         """Waits for a dialog's progress to end with `summary`, and closes the dialog."""
         expect(self.dialog.get_by_role("status")).to_contain_text(summary)

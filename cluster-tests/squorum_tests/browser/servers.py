@@ -66,6 +66,9 @@ def prefix_proxy(node: Node) -> contextlib.AbstractContextManager[int]:
         def do_PUT(self) -> None:
             self.do_GET()
 
+        def do_DELETE(self) -> None:
+            self.do_GET()
+
     return serving(Handler)
 
 

@@ -74,12 +74,14 @@ def test_edit_attributes_tags_and_policies(console, scene):
         "tags": {"Tag 1 name": "team", "Tag 1 value": "shop"},
         "redrive policy": {"Dead-letter queue": "dead", "Maximum receives": "3"},
         "access policy": {"Policy (JSON)": policy},
-        "redrive allow policy": {"Policy (JSON)": deny_all},
     }.items():
         console.button(f"Edit the {what}").click()
         for label, value in fields.items():
             console.field(label).fill(value)
         console.save("Save")
+    console.button("Edit the redrive allow policy").click()
+    console.field("Queues that may use this dead-letter queue").select_option(label="No queue")
+    console.save("Save")
     expect(console.region("Tags")).to_contain_text("shop")
     expect(console.region("Access policy")).to_contain_text("sqs:SendMessage")
     found = queue.attributes()

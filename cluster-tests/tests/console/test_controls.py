@@ -28,6 +28,11 @@ def test_pause_and_resume_a_queue_and_a_mapping(console, scene):
     expect(console.region("Pause")).to_contain_text(re.compile(r"paused until .* \(in (59m|1h)"))
     assert queue.receive() == []
     assert console.serious_violations() == []
+    timed = scene.controls(queue)
+    console.button("Change the duration").click()
+    expect(console.field("Duration").locator(":checked")).to_have_text(re.compile(r"Until \d"))
+    console.save("Save")
+    assert scene.controls(queue) == timed
     console.button("Resume").click()
     console.save("Resume queue")
     expect(console.region("Pause")).to_have_count(0)
@@ -69,8 +74,7 @@ def test_edit_the_retry_delay_and_the_limits(console, scene):
     }
     for label, value in fields.items():
         console.field(label).fill(value)
-    console.submit("Save")
-    expect(console.dialog.get_by_role("alert")).to_contain_text("retry-delay")
+    console.refuse("Save", "First delay", "Enter a time")
     assert scene.controls(queue) == {}
     console.field("First delay").fill("1")
     console.save("Save")

@@ -1,15 +1,31 @@
 """The console explains an outage, marks its data as stale, and resumes by itself."""
 
+import contextlib
+import json
+import re
+
 import pytest
 from playwright.sync_api import expect
 
 from squorum_tests.browser.console import HOST_NAME, queue_route
 from squorum_tests.browser.scene import Scene
 from squorum_tests.nodes.cluster import on_loopback
+from squorum_tests.nodes.leaders import settled
+from squorum_tests.nodes.node import ADMIN_DEADLINE_SECONDS
 from squorum_tests.sqs.access_keys import ROOT
+from squorum_tests.sqs.client import ACCOUNT
 
 pytestmark = pytest.mark.xdist_group("console")
 LONG = pytest.mark.long("waits for several outages")
+HAS_GREEN = """[...document.querySelectorAll("body *")].some((it) =>
+    it.checkVisibility() && getComputedStyle(it).color === "rgb(20, 115, 63)")"""
+
+
+def staleness(node) -> set[str | None]:
+    """Returns the values of `stale` in the responses of the routes that need no quorum."""
+    queue = f"/queues/{ACCOUNT}/orders"
+    paths = ("/queues", "/problems", "/history", queue, f"{queue}/history", f"{queue}/clients")
+    return {json.loads(node.admin_get(it, ADMIN_DEADLINE_SECONDS)[1]).get("stale") for it in paths}
 
 
 @pytest.fixture
@@ -27,8 +43,9 @@ def three(tmp_path, mode):
 
 
 def test_with_a_node_killed_and_then_without_a_quorum(three, open_console):
-    Scene(three.nodes[0]).queue("orders", "a")
-    console = open_console(three.nodes[0])
+    node = three.nodes[0]
+    Scene(node).queue("orders", "a")
+    console = open_console(node)
     console.open("cluster")
     expect(console.rows("Nodes")).to_have_count(3)
     three.kill(2)
@@ -40,15 +57,112 @@ def test_with_a_node_killed_and_then_without_a_quorum(three, open_console):
     expect(console.main.get_by_role("region").first).to_contain_text("Cluster degraded")
 
     three.kill(1)
-    outage = console.main.get_by_role("alert").filter(has_text="There is no quorum.")
+    outage = console.main.get_by_role("alert").filter(has_text="This node has no quorum.")
     expect(outage).to_be_visible()
+    expect(console.region("Problems")).to_contain_text("Problems cannot be ruled out")
+    expect(console.page.locator("body")).not_to_contain_text(re.compile("No problems|healthy"))
+    assert staleness(node) == {"this node has no quorum"}
+    assert node.admin_get(f"/queues/{ACCOUNT}/unknown", ADMIN_DEADLINE_SECONDS)[0] == 503
     console.open("queues")
     console.page.reload()
     expect(outage).to_be_visible()
     expect(console.link("orders")).to_be_visible()
+    expect(console.main.get_by_text("Stale", exact=True)).to_be_visible()
+    expect(console.rows("Queues")).to_contain_text("Unknown")
     assert console.serious_violations() == []
     three.start_node(1)
     expect(outage).to_have_count(0)
+    expect(console.rows("Queues")).to_contain_text("OK")
+    expect(console.main).not_to_contain_text("Stale")
+    settled(lambda: staleness(node) == {None} or None, "the admin API still reports stale data")
+
+
+@LONG
+def test_a_node_that_restarts_alone_does_not_pass_old_data_off_as_current(three, open_console):
+    node, scene = three.nodes[0], Scene(three.nodes[1])
+    orders = scene.queue("orders", "a")
+    three.wait_until_well()
+    three.kill(0)
+    orders.delete_queue()
+    three.kill(1, 2)
+    node.spawn()
+
+    def first_list() -> dict | None:
+        with contextlib.suppress(OSError):
+            status, text = node.admin_get("/queues", ADMIN_DEADLINE_SECONDS)
+            return json.loads(text) if status == 200 else None
+
+    listed = settled(first_list, "the node lists no queues")
+    assert [(it["name"], bool(it["stale"])) for it in listed["queues"]] == [("orders", True)]
+    console = open_console(node)
+    console.open()
+    expect(console.region("Problems")).to_contain_text("Problems cannot be ruled out")
+    expect(console.region("Busiest queues")).to_contain_text(re.compile("Stale.*orders.*Unknown"))
+    three.nodes[1].spawn()
+    expect(console.region("Busiest queues")).to_contain_text("No queues yet")
+
+
+@LONG
+def test_a_node_that_is_cut_off_while_the_others_serve(make_large_cluster, open_console):
+    arguments = ("--shards", "2", "--allowed-hosts", HOST_NAME)
+    cluster = make_large_cluster(3, 3, replication_factor=None, arguments=arguments)
+    cluster.start()
+    scene = Scene(cluster.nodes[0])
+    gone = scene.queue("gone")
+    scene.queue("orders", "a")
+    console = open_console(cluster.nodes[2], is_proxied=True)
+    console.open()
+    expect(console.heading("No problems")).to_be_visible()
+    cluster.isolate(2)
+    gone.delete_queue()
+    scene.queue("orders", "b", "c")
+    expect(console.heading("This node has no quorum")).to_be_visible()
+    claims = re.compile(r"No problems|Cluster (healthy|unavailable)|\bOK\b|No queues yet")
+    for route in ("", "queues", queue_route("gone"), queue_route("orders", "settings"), "cluster"):
+        console.open(route)
+        expect(console.main).to_contain_text("Stale")
+        expect(console.page.locator("body")).not_to_contain_text(claims, use_inner_text=True)
+        assert not console.page.evaluate(HAS_GREEN)
+
+    cluster.heal()
+    console.open("queues")
+    expect(console.rows("Queues")).to_have_text([re.compile(r"^orders\s*OK\s*3")])
+    expect(console.main).not_to_contain_text("Stale")
+
+
+def test_a_frozen_node_is_unreachable(console, scene):
+    scene.queue("orders")
+    # The deadline is measured on the page's simulated clock, so a slow machine cannot miss it.
+    console.page.clock.install()
+    console.open()
+    expect(console.heading("No problems")).to_be_visible()
+    console.page.clock.pause_at(console.page.evaluate("Date.now()") / 1000 + 60)
+    scene.node.pause()
+    try:
+        # The response to the last probe may arrive after the node has been frozen.
+        with console.page.expect_request("**/health/ready"):
+            console.page.clock.run_for(1000)
+        console.page.clock.run_for(4000)
+        expect(console.main.get_by_role("alert")).to_contain_text("This node is unreachable.")
+        expect(console.page.get_by_role("banner")).to_contain_text("This node is unreachable")
+        expect(console.region("Problems")).to_contain_text("Stale since")
+        assert not console.page.evaluate(HAS_GREEN)
+    finally:
+        scene.node.resume()
+    console.page.clock.resume()
+    expect(console.heading("No problems")).to_be_visible()
+    assert console.page.evaluate(HAS_GREEN)
+
+
+@LONG
+@pytest.mark.parametrize("fault", ["pause", "kill"])
+def test_the_loss_of_the_consoles_node_shows_within_five_seconds(three, open_console, fault):
+    console = open_console(three.nodes[0])
+    console.open()
+    expect(console.heading("Cluster healthy")).to_be_visible()
+    getattr(three, fault)(0)
+    expect(console.heading("This node is unreachable")).to_be_visible(timeout=5000)
+    expect(console.page.locator("body")).not_to_contain_text("Cluster unavailable")
 
 
 @LONG
@@ -67,7 +181,7 @@ def test_actions_work_with_a_node_killed_and_fail_clearly_without_a_quorum(three
     scene.wait_for_bodies(source, "a", "b")
 
     three.kill(1)
-    expect(console.main).to_contain_text("There is no quorum.")
+    expect(console.main).to_contain_text("This node has no quorum.")
     console.choose("Send message")
     console.field("Body").fill("c")
     console.submit("Send")
@@ -77,7 +191,7 @@ def test_actions_work_with_a_node_killed_and_fail_clearly_without_a_quorum(three
         console.page.get_by_role("navigation", name="Main").get_by_role("link", name=name).click()
         expect(console.heading(name)).to_be_visible()
         console.wait_until_loaded()
-        expect(console.main).to_contain_text("There is no quorum.")
+        expect(console.main).to_contain_text("This node has no quorum.")
 
 
 @LONG
@@ -87,7 +201,7 @@ def test_signing_in_waits_for_a_quorum(three, open_console):
     console = open_console(three.nodes[0])
     console.open()
     console.sign_in(ROOT)
-    expect(console.main).to_contain_text("There is no quorum.")
+    expect(console.main).to_contain_text("This node has no quorum.")
     three.start_node(1)
     three.nodes[0].wait_until_ready(300)
     console.sign_in(ROOT)
@@ -101,7 +215,7 @@ def test_data_is_marked_as_stale_while_the_console_has_lost_its_node(console, sc
     console.open("queues")
     expect(console.link("orders")).to_be_visible()
     scene.node.kill()
-    expect(console.main.get_by_role("alert")).to_contain_text("The node cannot be reached.")
+    expect(console.main.get_by_role("alert")).to_contain_text("This node is unreachable.")
     expect(console.main).to_contain_text("Stale since")
     expect(console.link("orders")).to_be_visible()
     scene.node.start()

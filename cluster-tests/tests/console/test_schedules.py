@@ -68,4 +68,4 @@ def test_schedules_are_listed_with_their_runs_and_failures(console, scene):
     problems = console.region("Problems")
     expect(problems).to_contain_text("Lost runs")
     problems.get_by_role("link", name="View the schedules").click()
-    expect(rows).to_have_count(2)
+    expect(rows).to_have_count(1)

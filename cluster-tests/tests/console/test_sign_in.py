@@ -27,11 +27,15 @@ def test_a_user_with_few_permissions(scene, open_console):
     expect(console.page.get_by_role("banner")).to_contain_text("viewer")
     expect(console.rows("Queues")).to_have_count(1)
 
+    expect(console.button("Create queue")).to_be_disabled()
     console.link("orders").click()
-    console.choose("Purge")
-    console.submit("Purge queue", confirm="orders")
-    expect(console.dialog.get_by_role("alert")).to_contain_text("not authorized")
-    console.save("Cancel")
+    for name in ("Send message", "Pause"):
+        expect(console.button(name)).to_be_disabled()
+    console.button("More actions").click()
+    expect(console.main.get_by_role("menuitem", disabled=True)).to_have_count(3)
+    console.main.get_by_role("menuitem", name="Purge").press("Enter")
+    expect(console.page.get_by_text("Ask an administrator for sqs:PurgeQueue")).to_be_visible()
+    expect(console.dialog).to_have_count(0)
     for route in (queue_route("orders", "messages"), queue_route("payroll"), "topics", "cluster"):
         console.open(route)
         console.page.reload()
@@ -41,9 +45,19 @@ def test_a_user_with_few_permissions(scene, open_console):
 
     sent = [(it.url, it.headers, it.post_data) for it in console.requests]
     assert key.secret not in repr(sent) + console.page.evaluate(STORED)
+    # A new tab gets a copy of the session. One of them is away while the user signs out.
+    tabs = []
+    for _ in range(2):
+        with console.context.expect_page() as opened:
+            console.page.evaluate("void open(location.href)")
+        tabs.append(opened.value)
+        expect(opened.value.get_by_role("banner")).to_contain_text("viewer")
+    tabs[1].goto(f"{console.base}/health/live")
     console.page.get_by_role("button", name="Sign out").click()
-    expect(console.heading("Sign in to Squorum")).to_be_visible()
-    assert "sessionToken" not in console.page.evaluate(STORED)
+    tabs[1].go_back()
+    for tab in (console.page, *tabs):
+        expect(tab.get_by_role("heading", name="Sign in to Squorum")).to_be_visible()
+        assert "sessionToken" not in tab.evaluate(STORED)
 
 
 @pytest.mark.long("needs a browser for a rare case")

@@ -28,8 +28,8 @@ function ofQueue<T>(suffix: string) {
 
 export const admin = {
   status: (signal: Signal) => get<api.ClusterStatus>("/status", {}, signal),
-  permissions: (checks: { resource: string; action: string }[]) =>
-    post<{ allowed: boolean[] }>("/session/permissions", {}, { checks }),
+  permissions: (checks: api.PermissionCheck[]) =>
+    post<api.Permissions>("/session/permissions", {}, { checks }),
   problems: (limit: number, signal: Signal) => get<api.ProblemList>("/problems", { limit }, signal),
   history: (signal: Signal) => get<api.History>("/history", {}, signal),
   functions: (signal: Signal) => get<api.FunctionList>("/functions", {}, signal),

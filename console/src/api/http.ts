@@ -8,8 +8,6 @@ const DEADLINES_MS = { GET: 8000, POST: 20_000, PUT: 20_000, DELETE: 20_000 };
 
 /** Counts the responses with status 401 or 403, each of which can mean that the session has ended. */
 export const denials = new Store(0);
-/** Whether a request has failed because of an outage since the node last reported that it is ready. */
-export const isOutageSuspected = new Store(false);
 
 export interface Call {
   path: string;
@@ -22,6 +20,7 @@ export interface Call {
   service?: string;
   region?: string;
   signal?: AbortSignal;
+  deadlineMs?: number;
 }
 
 export interface Reply {
@@ -34,7 +33,7 @@ export async function exchange(call: Call): Promise<Reply> {
   const method = call.method ?? (body === undefined ? "GET" : "POST");
   const query = encodeQuery(call.query ?? {});
   const request = { method, host: location.host, path, query, headers: call.headers ?? {}, service, region };
-  const deadline = AbortSignal.timeout(DEADLINES_MS[method]);
+  const deadline = AbortSignal.timeout(call.deadlineMs ?? DEADLINES_MS[method]);
   const headers = credentials ? sign({ ...request, body: body ?? "" }, credentials, now()) : request.headers;
   try {
     const response = await fetch(`..${path}${query && `?${query}`}`, {
@@ -44,15 +43,15 @@ export async function exchange(call: Call): Promise<Reply> {
       // Otherwise, a 401 response would open the browser's password dialog.
       credentials: "omit",
       cache: "no-store",
+      // A browser opens few connections, and slow requests must not hold up an urgent one.
+      priority: call.deadlineMs ? "high" : "auto",
       signal: call.signal ? AbortSignal.any([call.signal, deadline]) : deadline,
     });
     observeDate(response.headers.get("date"));
-    if ([401, 403].includes(response.status) && path !== "/session") denials.set(denials.value + 1);
-    if ([502, 503, 504].includes(response.status)) isOutageSuspected.set(true);
+    if ([401, 403].includes(response.status) && !path.startsWith("/session")) denials.set(denials.value + 1);
     return { status: response.status, text: await response.text() };
   } catch (cause) {
     if (call.signal?.aborted) throw cause;
-    isOutageSuspected.set(true);
     throw new ApiError(
       0,
       deadline.aborted ? "The node did not respond in time." : "The node cannot be reached.",

@@ -1,7 +1,8 @@
 // What the signed-in user may do, so that an action is not offered if the node would refuse it.
-import { usePoll } from "../lib/poll";
+import { ONCE, usePoll } from "../lib/poll";
 import { admin } from "./admin";
 import { login } from "./login";
+import type { PermissionCheck } from "./types";
 
 /** The ARN of a resource, and the permissions that an action needs for it. */
 export type Need = readonly [resource: string, ...actions: string[]];
@@ -9,20 +10,22 @@ export type Need = readonly [resource: string, ...actions: string[]];
 const REFRESH_MS = 30_000;
 const CHECKS_MAX = 200;
 
-let batch: { checks: { resource: string; action: string }[]; allowed: Promise<boolean[]> } | null = null;
+let batch: { checks: PermissionCheck[]; allowed: Promise<boolean[]> } | null = null;
 
 /** All the buttons that appear together share one request. */
 async function isAllowed(resource: string, action: string): Promise<boolean> {
   if (!batch || batch.checks.length === CHECKS_MAX) {
-    const checks: { resource: string; action: string }[] = [];
+    const checks: PermissionCheck[] = [];
     const allowed = Promise.resolve().then(async () => {
       batch = null;
       return (await admin.permissions(checks)).allowed;
     });
     batch = { checks, allowed };
   }
-  const index = batch.checks.push({ resource, action }) - 1;
-  return (await batch.allowed)[index] ?? true;
+  const { checks, allowed } = batch;
+  const known = checks.findIndex((it) => it.resource === resource && it.action === action);
+  const index = known < 0 ? checks.push({ resource, action }) - 1 : known;
+  return (await allowed)[index] ?? true;
 }
 
 async function missingOf([resource, ...actions]: Need): Promise<string[]> {
@@ -35,9 +38,9 @@ export function useRefusal(need?: Need): string | undefined {
   const isChecked = need && login.value;
   const { data } = usePoll(
     async () => (isChecked ? missingOf(need) : []),
-    isChecked ? REFRESH_MS : Infinity,
+    isChecked ? REFRESH_MS : ONCE,
     need?.join(),
   );
   if (!isChecked || !data?.length) return undefined;
-  return `You are not allowed to do this. An administrator can grant you ${data.join(" and ")}.`;
+  return `You are not allowed to do this. Ask an administrator for ${data.join(" and ")}.`;
 }

@@ -4,7 +4,7 @@ import { sts, textOf } from "./aws";
 import { now } from "./clock";
 import { type ApiError, toError } from "./errors";
 import { denials, exchangeJson } from "./http";
-import { type Login, login } from "./login";
+import { isSignedOut, type Login, lastSignOut, login, recordSignOut } from "./login";
 import type { Credentials } from "./sigv4";
 import type { Session } from "./types";
 
@@ -18,15 +18,21 @@ export const hasExpired = new Store(false);
 const describe = (credentials: Credentials | null) =>
   exchangeJson<Session>({ path: "/session", credentials });
 
-export function signOut(isExpired = false): void {
+function endSession(isExpired: boolean): void {
   hasExpired.set(isExpired);
   login.set(null);
   if (session.value) session.set({ ...session.value, caller: null });
 }
 
+export function signOut(): void {
+  recordSignOut();
+  endSession(false);
+}
+
 /** Exchanges an access key for a session. Temporary credentials are used as they are. */
 export async function signIn(key: Credentials): Promise<void> {
-  let granted: Login = { ...key, expiresAtMs: null };
+  const previousSignOut = lastSignOut();
+  let granted: Login = { ...key, expiresAtMs: null, previousSignOut };
   if (!key.sessionToken) {
     const xml = await sts(key, "GetSessionToken", { DurationSeconds: SESSION_SECONDS });
     granted = {
@@ -34,6 +40,7 @@ export async function signIn(key: Credentials): Promise<void> {
       secretAccessKey: textOf(xml, "SecretAccessKey"),
       sessionToken: textOf(xml, "SessionToken"),
       expiresAtMs: Date.parse(textOf(xml, "Expiration")),
+      previousSignOut,
     };
   }
   const described = await describe(granted);
@@ -54,15 +61,19 @@ async function check(): Promise<void> {
   } catch (cause) {
     if (!session.value) session.set(anonymous);
     if (!toError(cause).isDenied) throw cause;
-    if (login.value === current) signOut(true);
+    if (login.value === current) endSession(true);
   }
 }
 
 /** Loads the session. It is checked again after a failure, and after any request has been denied. */
 export function watchSession(): void {
   let checkedDenials = -1;
+  const followOtherTabs = () => login.value && isSignedOut(login.value) && endSession(false);
+  addEventListener("storage", followOtherTabs);
   const tick = async () => {
-    if (now() >= (login.value?.expiresAtMs ?? Infinity)) signOut(true);
+    // A tab that the browser has frozen misses the event.
+    followOtherTabs();
+    if (now() >= (login.value?.expiresAtMs ?? Infinity)) endSession(true);
     if (checkedDenials !== denials.value && (!document.hidden || !session.value)) {
       const seen = denials.value;
       try {

@@ -1,6 +1,7 @@
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { type ApiError, toError } from "../api/errors";
-import { Store } from "./store";
+import { outage } from "../api/node";
+import { Store, useStore } from "./store";
 
 export const FAST_MS = 2000;
 export const SLOW_MS = 10_000;
@@ -10,14 +11,15 @@ const DENIED_MS = 30_000;
 
 export interface Polled<T> {
   data?: T;
-  /** If there is also data, the data is stale. */
   error?: ApiError;
   loadedAtMs?: number;
+  /** The reason that the data may be out of date. */
+  staleness?: string;
 }
 
 /** Whether the data may be out of date. Stale data must never be presented as healthy. */
 export function isStale(source: Polled<unknown>): boolean {
-  return Boolean(source.error);
+  return Boolean(source.staleness ?? source.error);
 }
 
 const changes = new Store(0);
@@ -26,6 +28,14 @@ const changes = new Store(0);
 export function refreshAll(): void {
   changes.set(changes.value + 1);
 }
+
+/** A response of the admin API has the field `stale` if the node cannot confirm it. */
+function unconfirmed(data: unknown): string | undefined {
+  return (data as { stale?: string } | undefined)?.stale ?? undefined;
+}
+
+// Data that was loaded during an outage must not look current when the outage ends.
+outage.subscribe(() => outage.value === null && refreshAll());
 
 function delayAfter(error: ApiError | undefined, intervalMs: number): number {
   if (error?.isTemporary) return FAST_MS;
@@ -80,5 +90,9 @@ export function usePoll<T>(
       document.removeEventListener("visibilitychange", resume);
     };
   }, [key]);
-  return state;
+  const nodeOutage = useStore(outage);
+  return useMemo(
+    () => ({ ...state, staleness: unconfirmed(state.data) ?? nodeOutage ?? state.error?.message }),
+    [state, nodeOutage],
+  );
 }

@@ -52,8 +52,8 @@ export function topicHref({ account, region, name }: Resource): string {
 }
 
 /** `name` is the last part of the group's ARN, such as `schedule-group/default`. */
-export function scheduleGroupHref({ account, region, name }: Resource): string {
-  return href("schedules", { account, region, group: name.split("/")[1] });
+export function scheduleGroupHref({ account, region, name }: Resource, params: Params = {}): string {
+  return href("schedules", { account, region, group: name.split("/")[1], ...params });
 }
 
 export function functionHref(name: string): string {

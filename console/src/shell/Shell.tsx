@@ -1,6 +1,7 @@
 import { useErrorBoundary, useLayoutEffect } from "preact/hooks";
 import { admin } from "../api/admin";
 import { toError } from "../api/errors";
+import { outage } from "../api/node";
 import type { ClusterStatus, Session } from "../api/types";
 import { route } from "../lib/navigation";
 import { FAST_MS, type Polled, SLOW_MS, usePoll } from "../lib/poll";
@@ -81,13 +82,13 @@ export function Shell({ session }: { session: Session }) {
   // A dialog belongs to the page that opened it.
   useLayoutEffect(() => closeDialog, [pageKey]);
   return (
-    <div class="shell">
+    <div class={useStore(outage) ? "shell stale" : "shell"}>
       <button type="button" class="button skip" onClick={focusHeading}>
         Skip to the content
       </button>
       <Sidebar page={current.page} session={session} status={status} />
       <main>
-        <OutageBanner isUnavailable={status.data?.health === "unavailable"} />
+        <OutageBanner />
         <Page key={pageKey} current={current} status={status} />
       </main>
       <DialogHost />

@@ -1,13 +1,14 @@
 import { admin } from "../api/admin";
 import { login } from "../api/login";
+import { outage } from "../api/node";
 import { signOut } from "../api/session";
 import type { ClusterStatus, Session } from "../api/types";
 import { count } from "../lib/format";
-import { type Polled, SLOW_MS, usePoll } from "../lib/poll";
+import { isStale, type Polled, SLOW_MS, usePoll } from "../lib/poll";
 import type { Route } from "../lib/routes";
 import { useStore } from "../lib/store";
 import { theme, toggleTheme } from "../lib/theme";
-import { HEALTH_TONES } from "../pages/cluster/Health";
+import { verdictOf } from "../pages/cluster/status";
 import { Button } from "../ui/Button";
 import { Icon, type IconName } from "../ui/Icon";
 import { Badge } from "../ui/parts";
@@ -23,8 +24,9 @@ const LINKS: [label: string, href: string, icon: IconName, pages: Route["page"][
 ];
 
 function Totals() {
-  const { data, error } = usePoll((signal) => admin.queues({ limit: 1 }, signal), SLOW_MS);
-  if (!data?.totals || error) return null;
+  const source = usePoll((signal) => admin.queues({ limit: 1 }, signal), SLOW_MS);
+  const { data } = source;
+  if (!data?.totals || isStale(source)) return null;
   const { visible, in_flight, delayed } = data.totals;
   const totals = { Visible: visible, "In flight": in_flight, Delayed: delayed };
   return (
@@ -51,7 +53,7 @@ function Account({ session }: { session: Session }) {
         <span class="who" title={arn}>
           <Text value={arn.replace(/.*:(user\/)?/, "")} />
         </span>
-        <Button icon="exit" kind="quiet" label="Sign out" onClick={() => signOut()} />
+        <Button icon="exit" kind="quiet" label="Sign out" onClick={signOut} />
       </>
     );
   }
@@ -74,7 +76,7 @@ export function Sidebar({
   status: Polled<ClusterStatus>;
 }) {
   const isDark = useStore(theme) === "dark";
-  const health = status.error?.isOutage ? "unavailable" : status.data?.health;
+  const [verdict, tone] = verdictOf(status.data, useStore(outage), status.error?.isOutage);
   return (
     <header class="sidebar">
       <a class="brand" href="#/">
@@ -91,7 +93,7 @@ export function Sidebar({
       </nav>
       {page !== "overview" && <Totals />}
       <div class="node">
-        {health && <span class={`state ${HEALTH_TONES[health]}`}>Cluster {health}</span>}
+        {verdict && <span class={`state ${tone}`}>{verdict}</span>}
         <small>
           <Text value={session.node_name ?? ""} /> · {session.version}
         </small>

@@ -1,15 +1,18 @@
 // Modal dialogs. They are rendered outside the page, so one survives when the row that opened it disappears.
-import type { ComponentChildren, VNode } from "preact";
+import type { ComponentChildren, TargetedSubmitEvent, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { type ApiError, toError } from "../api/errors";
+import { ApiError, toError } from "../api/errors";
+import { blame, FieldError } from "../lib/fieldError";
 import { sentence } from "../lib/format";
 import { refreshAll } from "../lib/poll";
 import { Store, useStore } from "../lib/store";
 import { Button } from "./Button";
+import { fieldsOf, markField } from "./fields";
 import { Field } from "./form";
 import { Failure, Skeleton } from "./Panel";
 import { Notice } from "./parts";
 import { Prose } from "./Text";
+import { notify } from "./Toasts";
 
 const current = new Store<VNode | null>(null);
 let opener: Element | null = null;
@@ -83,12 +86,14 @@ export function Pending({ error }: { error?: ApiError }) {
   );
 }
 
-export function ErrorNotice({ error }: { error: unknown }) {
+export function ErrorNotice({ id, error }: { id?: string; error: unknown }) {
   if (!error) return null;
   const { message, status } = toError(error);
+  const { label, message: text } = error instanceof FieldError ? error : blame(message, []);
   return (
-    <Notice tone="critical">
-      <Prose value={sentence(message)} />
+    <Notice id={id} tone="critical">
+      {label && <strong>{label}: </strong>}
+      <Prose value={text} />
       {status === 401 && (
         <>
           {" "}
@@ -113,10 +118,19 @@ interface FormProps {
   children: ComponentChildren;
 }
 
+function explain(cause: unknown, form: Element, ifUncertain: string): Error {
+  if (cause instanceof FieldError) return cause;
+  const error = toError(cause);
+  if (error.isUncertain) return new Error(`${sentence(error.message)} ${ifUncertain}`);
+  // An error of the form's own already speaks its language.
+  return cause instanceof ApiError && error.status !== 401 ? blame(error.message, fieldsOf(form)) : error;
+}
+
 export function DialogForm({
   submit,
   confirmName,
   isDisabled,
+  ifUncertain = "The change may have been made. Check before you repeat it.",
   onSubmit,
   cancel = "Cancel",
   extra,
@@ -126,17 +140,21 @@ export function DialogForm({
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>();
   const canSubmit = !isDisabled && (confirmName === undefined || typed.trim() === confirmName);
-  const run = async (event: Event) => {
+  const run = async (event: TargetedSubmitEvent<HTMLFormElement>) => {
     event.preventDefault();
     if (isBusy || !canSubmit) return;
-    const dialog = current.value;
+    const [dialog, form] = [current.value, event.currentTarget];
     setBusy(true);
     setError(undefined);
     try {
       if ((await onSubmit()) !== "stay" && current.value === dialog) closeDialog();
       refreshAll();
     } catch (cause) {
-      setError(cause);
+      const explained = explain(cause, form, ifUncertain);
+      if (explained instanceof FieldError) markField(form, explained.label, "dialog-error");
+      // A user who has closed the dialog must still learn of the failure.
+      if (!form.isConnected) notify(`${submit} failed. ${explained.message}`);
+      setError(explained);
     }
     setBusy(false);
   };
@@ -149,7 +167,7 @@ export function DialogForm({
         )}
       </div>
       <div class="dialog-footer">
-        <ErrorNotice error={error} />
+        <ErrorNotice id="dialog-error" error={error} />
         {extra}
         <Button onClick={closeDialog}>{cancel}</Button>
         <Button isSubmit kind={confirmName === undefined ? "primary" : "destructive"} disabled={!canSubmit}>

@@ -1,6 +1,7 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Need } from "../api/permissions";
+import { type Need, useRefusal } from "../api/permissions";
 import { Icon, type IconName } from "./Icon";
+import { notify } from "./Toasts";
 
 export interface Action {
   label: string;
@@ -8,6 +9,28 @@ export interface Action {
   isDestructive?: boolean;
   needs?: Need;
   run: () => void;
+}
+
+function Item({ action, close }: { action: Action; close: () => void }) {
+  const refusal = useRefusal(action.needs);
+  return (
+    <button
+      type="button"
+      role="menuitem"
+      tabIndex={-1}
+      class={action.isDestructive ? "danger" : undefined}
+      title={refusal}
+      aria-disabled={refusal ? true : undefined}
+      onClick={() => {
+        close();
+        if (refusal) notify(refusal);
+        else action.run();
+      }}
+    >
+      <Icon name={action.icon} />
+      {action.label}
+    </button>
+  );
 }
 
 /** Holds the rare and the destructive actions of a page. */
@@ -56,26 +79,12 @@ export function Menu({ actions }: { actions: Action[] }) {
       >
         <Icon name="more" />
       </button>
-      {isOpen && (
-        <div role="menu" aria-label="More actions" onKeyDown={onKeyDown}>
-          {actions.map(({ label, icon, isDestructive, run }) => (
-            <button
-              key={label}
-              type="button"
-              role="menuitem"
-              tabIndex={-1}
-              class={isDestructive ? "danger" : undefined}
-              onClick={() => {
-                close();
-                run();
-              }}
-            >
-              <Icon name={icon} />
-              {label}
-            </button>
-          ))}
-        </div>
-      )}
+      {/* The items exist while the menu is closed, so that their permissions are known when it opens. */}
+      <div role="menu" hidden={!isOpen} aria-label="More actions" onKeyDown={onKeyDown}>
+        {actions.map((action) => (
+          <Item key={action.label} action={action} close={close} />
+        ))}
+      </div>
     </div>
   );
 }

@@ -2,8 +2,9 @@
 // A missing permission therefore causes an error only in the panel or action that needs it.
 import type { ComponentChildren } from "preact";
 import type { ApiError } from "../api/errors";
+import { UNREACHABLE } from "../api/node";
 import { clock, sentence } from "../lib/format";
-import { type Polled, refreshAll } from "../lib/poll";
+import { isStale, type Polled, refreshAll } from "../lib/poll";
 import { Button } from "./Button";
 import { Badge, Empty } from "./parts";
 import { Prose } from "./Text";
@@ -18,7 +19,7 @@ interface Props {
 
 export function Panel({ title, note, actions, source, children }: Props) {
   return (
-    <section class="panel" aria-label={title}>
+    <section class={source && isStale(source) ? "panel stale" : "panel"} aria-label={title}>
       <div class="panel-header">
         <h2>{title}</h2>
         {note && <span class="muted">{note}</span>}
@@ -31,9 +32,15 @@ export function Panel({ title, note, actions, source, children }: Props) {
 }
 
 export function Stale({ source }: { source: Polled<unknown> }) {
-  return source.error && source.loadedAtMs ? (
-    <Badge tone="warning">Stale since {clock(source.loadedAtMs)}</Badge>
-  ) : null;
+  const { staleness, error, loadedAtMs } = source;
+  if (!staleness || !loadedAtMs) return null;
+  // If the node responds but cannot confirm its data, the age of the data is unknown.
+  const isAgeKnown = error || staleness === UNREACHABLE;
+  return (
+    <span title={sentence(staleness)}>
+      <Badge tone="warning">Stale{isAgeKnown && ` since ${clock(loadedAtMs)}`}</Badge>
+    </span>
+  );
 }
 
 export function Failure({ error, onRetry = refreshAll }: { error: ApiError; onRetry?: () => void }) {

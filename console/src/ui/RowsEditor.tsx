@@ -1,5 +1,7 @@
+import { FieldError } from "../lib/fieldError";
 import { restoreLineEndings } from "../lib/text";
 import { Button } from "./Button";
+import { fieldAttributes } from "./fields";
 
 export interface Row {
   name: string;
@@ -9,11 +11,12 @@ export interface Row {
   isMultiline?: boolean;
 }
 
-/** Returns the rows that are not blank. Throws if a name occurs twice. */
-export function uniqueRows<T extends Row>(rows: T[]): T[] {
+/** Returns the rows that are not blank. Throws if a name is missing or occurs twice. */
+export function uniqueRows<T extends Row>(rows: T[], label = "Attributes"): T[] {
   const filled = rows.filter((row) => row.name || row.value);
   const repeated = filled.find((row, index) => filled.findIndex((other) => other.name === row.name) < index);
-  if (repeated) throw new Error(`The name "${repeated.name}" is used more than once.`);
+  if (filled.some((row) => !row.name)) throw new FieldError(label, "Each value needs a name.");
+  if (repeated) throw new FieldError(label, `The name "${repeated.name}" is used more than once.`);
   return filled;
 }
 
@@ -28,7 +31,7 @@ interface Props<T> {
 }
 
 /** Edits tags or message attributes. A value that the user does not touch is preserved exactly. */
-export function RowsEditor<T extends Row>({ noun, limit, rows, blank, onChange }: Props<T>) {
+export function RowsEditor<T extends Row>({ noun, limit, apiNames, rows, blank, onChange }: Props<T>) {
   const bind = (row: T, index: number, part: "name" | "type" | "value") => ({
     "aria-label": `${noun} ${index + 1} ${part}`,
     value: row[part],
@@ -36,7 +39,7 @@ export function RowsEditor<T extends Row>({ noun, limit, rows, blank, onChange }
       onChange(rows.with(index, { ...row, [part]: event.currentTarget.value })),
   });
   return (
-    <fieldset class="rows">
+    <fieldset class="rows" {...fieldAttributes(`${noun}s`, apiNames)}>
       <legend>{noun}s</legend>
       {rows.map((row, index) => (
         <div key={index}>

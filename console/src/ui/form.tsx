@@ -1,4 +1,5 @@
 import { useEffect, useId, useRef, useState } from "preact/hooks";
+import { fieldAttributes } from "./fields";
 import { Icon } from "./Icon";
 
 interface Bound<T> {
@@ -76,7 +77,7 @@ export function Field({
       </select>
     );
   return (
-    <div class="field">
+    <div class="field" {...fieldAttributes(label, rest.apiNames)}>
       <label for={id}>{label}</label>
       {control}
       {suggestions && (

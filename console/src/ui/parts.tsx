@@ -14,9 +14,9 @@ export function Badge({ tone, children }: { tone?: Tone } & Children) {
   return <span class={`badge ${tone ?? ""}`}>{children}</span>;
 }
 
-export function Notice({ tone, children }: { tone: Tone } & Children) {
+export function Notice({ id, tone, children }: { id?: string; tone: Tone } & Children) {
   return (
-    <div class={`notice ${tone}`} role={tone === "critical" ? "alert" : undefined}>
+    <div id={id} class={`notice ${tone}`} role={tone === "critical" ? "alert" : undefined}>
       <Icon name={tone} />
       <div>{children}</div>
     </div>
@@ -117,7 +117,7 @@ export function ArnLink({ arn, tab }: { arn: string; tab?: QueueTab }) {
   const resource = parseArn(arn);
   if (/^arn:aws[a-z-]*:scheduler:[\w:-]+:schedule-group\/[\w.-]+$/.test(arn))
     return (
-      <a class="resource" href={scheduleGroupHref(resource)}>
+      <a class="resource" title={arn} href={scheduleGroupHref(resource)}>
         <Icon name="schedule" />
         <span>
           {resource.name.split("/")[1]} <small>{scopeLabel(resource)}</small>
@@ -128,16 +128,16 @@ export function ArnLink({ arn, tab }: { arn: string; tab?: QueueTab }) {
   if (resource.service === "lambda") {
     const name = arn.split(":").slice(6);
     return (
-      <a class="resource" href={functionHref(functionName(arn))}>
+      <a class="resource" title={arn} href={functionHref(functionName(arn))}>
         <Icon name="function" />
-        {name.join(":")}
+        <span>{name.join(":")}</span>
       </a>
     );
   }
   const isQueue = resource.service === "sqs";
   const scope = scopeLabel(resource);
   return (
-    <a class="resource" href={isQueue ? queueHref(resource, tab) : topicHref(resource)}>
+    <a class="resource" title={arn} href={isQueue ? queueHref(resource, tab) : topicHref(resource)}>
       <Icon name={isQueue ? "queue" : "topic"} />
       <span>
         {resource.name}

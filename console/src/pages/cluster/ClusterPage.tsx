@@ -79,7 +79,7 @@ export function ClusterPage({ status }: { status: Polled<ClusterStatus> }) {
             <Groups status={status.data} />
           </Panel>
           <div class={status.data.placement ? "split" : "stack"}>
-            <Panel title="Details">
+            <Panel title="Details" source={status}>
               <Details status={status.data} />
             </Panel>
             <Panel title="Certificates" note="of this node">

@@ -1,17 +1,13 @@
-import type { ClusterHealth, ClusterStatus, Finding } from "../../api/types";
+import { outage, UNREACHABLE } from "../../api/node";
+import type { ClusterStatus, Finding } from "../../api/types";
 import { count, plural, sentence } from "../../lib/format";
 import type { Polled } from "../../lib/poll";
+import { useStore } from "../../lib/store";
 import { Icon } from "../../ui/Icon";
 import { Stale } from "../../ui/Panel";
-import { Notice, type Tone } from "../../ui/parts";
+import { Notice } from "../../ui/parts";
 import { Prose } from "../../ui/Text";
-import { hasWorkingLeader, mergeFindings } from "./status";
-
-export const HEALTH_TONES: Record<ClusterHealth, Tone> = {
-  healthy: "good",
-  degraded: "warning",
-  unavailable: "critical",
-};
+import { hasWorkingLeader, mergeFindings, verdictOf } from "./status";
 
 /** After an outage, there can be a finding for every replica. */
 const RELATED_FINDINGS_MAX = 10;
@@ -22,6 +18,8 @@ function summary(status: ClusterStatus): string {
   if (nodes.length === 1 && groups.every((group) => group.leader))
     return "The only node is up, and every shard has a leader.";
   const alive = nodes.filter((node) => node.state === "alive").length;
+  if (status.findings.some(({ code }) => code === "no-quorum"))
+    return `It reaches only ${count(alive)} of ${plural(nodes.length, "node")}, so it cannot tell whether the others are serving.`;
   const leaderless = groups.filter(
     (group) => group.condition !== "starting" && !hasWorkingLeader(status, group),
   ).length;
@@ -65,6 +63,7 @@ function Findings({ findings }: { findings: Finding[] }) {
 /** The verdict of `squorum status` and its findings. Mere notices appear only with `hasNotices`. */
 export function Health({ status, hasNotices }: { status: Polled<ClusterStatus>; hasNotices?: boolean }) {
   const { data, error } = status;
+  const reason = useStore(outage);
   if (!data && error) {
     return (
       <Notice tone="info">
@@ -78,13 +77,14 @@ export function Health({ status, hasNotices }: { status: Polled<ClusterStatus>; 
     );
   }
   const findings = data?.findings.filter((finding) => hasNotices || finding.severity !== "info") ?? [];
-  const tone = data && !error ? HEALTH_TONES[data.health] : "info";
+  const isOld = Boolean(error) || reason === UNREACHABLE;
+  const [verdict, tone] = verdictOf(data, reason, isOld);
   return (
     <section class="panel" aria-label="Health">
       <div class={`verdict ${tone}`}>
         <Icon name={tone} />
-        <h2>{data ? `${error ? "Last known state:" : "Cluster"} ${data.health}` : "Checking…"}</h2>
-        <p class="muted">{data && summary(data)}</p>
+        <h2>{verdict || "Checking…"}</h2>
+        <p class="muted">{data && (isOld ? `Last known state: ${summary(data)}` : summary(data))}</p>
         <Stale source={status} />
       </div>
       {findings.length > 0 && (

@@ -1,7 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { UNREACHABLE } from "../../api/node";
 import type { ClusterStatus, GroupStatus, NodeStatus, ReplicaStatus, ScrubStatus } from "../../api/types";
-import { lastScrubMs, nodeNotes, nodeState, replicaNotes, sortedGroups, sortedNodes } from "./status";
+import {
+  lastScrubMs,
+  nodeNotes,
+  nodeState,
+  replicaNotes,
+  sortedGroups,
+  sortedNodes,
+  verdictOf,
+} from "./status";
 
 const UP: Partial<NodeStatus> = {
   state: "alive",
@@ -82,4 +91,14 @@ test("with a replication factor, partial failures are listed before healthy rows
   const names = (rows: { name: string | null }[]) => rows.map((row) => row.name);
   assert.deepEqual(names(sortedNodes(status)), ["node4", "node2", "node3", "node1"]);
   assert.deepEqual(names(sortedGroups(status)), ["shard-1", "shard-0", "meta"]);
+});
+
+test("only a node that is ready and responds can call the cluster healthy", () => {
+  const healthy = { health: "healthy", findings: [] } as unknown as ClusterStatus;
+  const verdict = (outage: string | null, isOld = false) => verdictOf(healthy, outage, isOld)[0];
+  assert.equal(verdict(null), "Cluster healthy");
+  assert.equal(verdict(null, true), "Cluster health unknown");
+  assert.equal(verdict(UNREACHABLE), "This node is unreachable");
+  assert.equal(verdict("this node cannot reach a majority of the cluster"), "This node has no quorum");
+  assert.equal(verdict("the disk is not responding"), "This node is not ready");
 });

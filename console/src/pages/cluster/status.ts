@@ -1,4 +1,5 @@
 // Interprets the status of the cluster for display.
+import { lacksQuorum, UNREACHABLE } from "../../api/node";
 import type { ClusterStatus, Finding, GroupStatus, NodeStatus, ReplicaStatus } from "../../api/types";
 import { capitalize, count, duration, plural } from "../../lib/format";
 import type { Tone } from "../../ui/parts";
@@ -8,6 +9,26 @@ export const compareNames = (a: string, b: string) => a.localeCompare(b, "en", {
 export function nodeNames({ nodes }: ClusterStatus, ids: string[]): string {
   const nameOf = (id: string) => nodes.find((node) => node.id === id)?.name ?? id;
   return ids.map(nameOf).sort(compareNames).join(", ");
+}
+
+const HEALTH_TONES = { healthy: "good", degraded: "warning", unavailable: "critical" } as const;
+
+/**
+ * Says how the cluster is, or else why the console's node cannot tell. `outage` is the reason that the node
+ * is not ready, and `isOld` says that the status could not be loaded again.
+ */
+export function verdictOf(
+  status: ClusterStatus | undefined,
+  outage: string | null,
+  isOld = false,
+): [text: string, tone: Tone] {
+  if (outage === UNREACHABLE) return ["This node is unreachable", "critical"];
+  if (lacksQuorum(outage) || (!isOld && status?.findings.some(({ code }) => code === "no-quorum")))
+    return ["This node has no quorum", "critical"];
+  if (outage && (isOld || !status || status.health === "healthy"))
+    return ["This node is not ready", "warning"];
+  if (isOld) return ["Cluster health unknown", "info"];
+  return status ? [`Cluster ${status.health}`, HEALTH_TONES[status.health]] : ["", "info"];
 }
 
 export function isUnreachable({ nodes }: ClusterStatus, id: string): boolean {

@@ -1,20 +1,29 @@
-import { useState } from "preact/hooks";
-import { admin } from "../../api/admin";
-import { ONCE, usePoll } from "../../lib/poll";
 import type { Resource } from "../../lib/resource";
-import { Dialog, DialogForm, Pending } from "../../ui/Dialog";
+import { DialogForm } from "../../ui/Dialog";
+import { Editor, type Guard } from "../../ui/Editor";
 import { Field, useForm } from "../../ui/form";
 import { notify } from "../../ui/Toasts";
-import { type Controls, changesOf, fieldsOf } from "./controls";
-import { saveControls } from "./save";
+import { type Controls, changesOf, checkDelays, fieldsOf, TAG_PREFIX } from "./controls";
+import { loadControls, saveControls } from "./save";
 
-const POSITIVE = [1, Number.MAX_SAFE_INTEGER] as const;
+const RATES = [1, 1_000_000] as const;
 
-function ControlsForm({ queue, controls }: { queue: Resource; controls: Controls }) {
-  const [before] = useState(() => fieldsOf(controls));
+function ControlsForm({
+  queue,
+  controls,
+  guard,
+}: {
+  queue: Resource;
+  controls: Controls;
+  guard: Guard<Controls>;
+}) {
+  const before = fieldsOf(controls);
   const [values, bind] = useForm(before);
   const save = async () => {
-    await saveControls(queue, changesOf(before, values));
+    checkDelays(values);
+    const changes = changesOf(before, values);
+    await guard((it) => Object.keys(changes).map((name) => it[name]));
+    await saveControls(queue, changes);
     notify(`Saved the delivery controls of ${queue.name}.`);
   };
   return (
@@ -28,12 +37,13 @@ function ControlsForm({ queue, controls }: { queue: Resource; controls: Controls
         <div class="fields">
           <Field
             label="First delay"
+            apiNames={[`${TAG_PREFIX}retry-delay`]}
             placeholder="Off"
             required={!before.min && Boolean(values.max || values.factor)}
             {...bind("min")}
           />
           <Field label="Longest delay" placeholder="15m" {...bind("max")} />
-          <Field label="Factor" placeholder="2" range={POSITIVE} {...bind("factor")} />
+          <Field label="Factor" placeholder="2" range={[1, 100]} {...bind("factor")} />
         </div>
       </fieldset>
       <fieldset class="control">
@@ -42,8 +52,9 @@ function ControlsForm({ queue, controls }: { queue: Resource; controls: Controls
         <div class="fields">
           <Field
             label="Maximum rate"
+            apiNames={[`${TAG_PREFIX}max-rate`]}
             placeholder="Off"
-            range={POSITIVE}
+            range={RATES}
             required={!before.rate && Boolean(values.burst)}
             {...bind("rate")}
           />
@@ -56,12 +67,13 @@ function ControlsForm({ queue, controls }: { queue: Resource; controls: Controls
             ]}
             {...bind("unit")}
           />
-          <Field label="Burst" placeholder="Auto" range={POSITIVE} {...bind("burst")} />
+          <Field label="Burst" placeholder="Auto" range={RATES} {...bind("burst")} />
         </div>
       </fieldset>
       <div class="fields">
         <Field
           label="Maximum in flight"
+          apiNames={[`${TAG_PREFIX}max-in-flight`]}
           placeholder="Off"
           hint="Receives return nothing at this limit."
           range={[1, 120_000]}
@@ -69,9 +81,10 @@ function ControlsForm({ queue, controls }: { queue: Resource; controls: Controls
         />
         <Field
           label="Maximum messages"
+          apiNames={[`${TAG_PREFIX}max-messages`]}
           placeholder="Off"
           hint="Sends are throttled at this limit."
-          range={POSITIVE}
+          range={[1, 2 ** 32 - 1]}
           {...bind("messages")}
         />
       </div>
@@ -81,10 +94,9 @@ function ControlsForm({ queue, controls }: { queue: Resource; controls: Controls
 
 /** Edits a queue's retry delay and limits. An empty field turns its control off. */
 export function ControlsDialog({ queue }: { queue: Resource }) {
-  const { data, error } = usePoll((signal) => admin.queue(queue, signal), ONCE);
   return (
-    <Dialog title={`Delivery controls of ${queue.name}`}>
-      {data ? <ControlsForm queue={queue} controls={data.controls ?? {}} /> : <Pending error={error} />}
-    </Dialog>
+    <Editor title={`Delivery controls of ${queue.name}`} load={(signal) => loadControls(queue, signal)}>
+      {(controls, guard) => <ControlsForm queue={queue} controls={controls} guard={guard} />}
+    </Editor>
   );
 }

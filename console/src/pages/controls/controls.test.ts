@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { changesOf, fieldsOf, pauseEndMs, summarize } from "./controls";
+import { changesOf, checkDelays, fieldsOf, pauseEndMs, summarize } from "./controls";
 
 const controls = {
   "retry-delay": "min=1s max=10m factor=3",
@@ -38,4 +38,11 @@ test("controls are put into words", () => {
 test("a pause may have an end", () => {
   assert.equal(pauseEndMs("true"), null);
   assert.equal(pauseEndMs("1970-01-01T00:01:00Z"), 60_000);
+});
+
+test("a wrong delay names its field", () => {
+  const check = (min: string, max: string) => () => checkDelays({ ...fieldsOf({}), min, max });
+  for (const min of ["soon", "0", "13h", "5 days"]) assert.throws(check(min, "1h"), { label: "First delay" });
+  for (const max of ["x", "59s"]) assert.throws(check("1m", max), { label: "Longest delay" });
+  for (const max of ["", "60", "1m30s", "1.5h", "12 h"]) check("1m", max)();
 });

@@ -1,4 +1,5 @@
-// Converts between the text of the delivery controls and the fields of their form. The node validates them.
+// Converts between the text of the delivery controls and the fields of their form.
+import { FieldError } from "../../lib/fieldError";
 import { count } from "../../lib/format";
 
 export const TAG_PREFIX = "squorum:control:";
@@ -29,9 +30,31 @@ export function fieldsOf(controls: Controls): ControlFields {
   return { min, max, factor, rate, unit, burst, inFlight, messages };
 }
 
-/** The text of a control that is off is empty. A duration without a unit is in seconds. */
+/** A duration without a unit is in seconds. */
+const time = (text: string) => text.replace(/\s+/g, "").replace(/^\d+$/, "$&s");
+
+const UNITS_MS: Record<string, number> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+
+function delayMs(label: string, text: string): number {
+  const terms = time(text).split(/(?<=[a-z])(?=[\d.])/);
+  const ms = terms.reduce((sum, term) => {
+    const [, number, unit = ""] = /^([\d.]+)(ms|s|m|h)$/.exec(term) ?? [];
+    return sum + Number(number) * (UNITS_MS[unit] ?? NaN);
+  }, 0);
+  if (ms >= 1 && ms <= 12 * 3_600_000) return ms;
+  throw new FieldError(label, "Enter a time from 1ms to 12h, such as 5s, 10m or 2h.");
+}
+
+/** Both delays are parts of one tag, so the node's error could not tell which of them is wrong. */
+export function checkDelays({ min, max }: ControlFields): void {
+  if (!min.trim()) return;
+  const first = delayMs("First delay", min);
+  if (max.trim() && delayMs("Longest delay", max) < first)
+    throw new FieldError("Longest delay", "This must not be shorter than the first delay.");
+}
+
+/** The text of a control that is off is empty. */
 function textsOf({ min, max, factor, rate, unit, burst, inFlight, messages }: ControlFields) {
-  const time = (text: string) => text.replace(/\s+/g, "").replace(/^\d+$/, "$&s");
   const words = (settings: Record<string, string>) =>
     Object.entries(settings).flatMap(([name, value]) => (value ? [`${name}=${value}`] : []));
   return {

@@ -1,16 +1,18 @@
 // Pauses and resumes a queue, and shows that it is paused.
 import { admin } from "../../api/admin";
 import { now } from "../../api/clock";
+import { useRefusal } from "../../api/permissions";
 import { duration, nearTime, plural } from "../../lib/format";
 import { usePoll } from "../../lib/poll";
 import type { Resource } from "../../lib/resource";
-import { FormDialog, openDialog } from "../../ui/Dialog";
+import { DialogForm, FormDialog, openDialog } from "../../ui/Dialog";
+import { Editor, type Guard } from "../../ui/Editor";
 import { Field, useForm } from "../../ui/form";
 import { Icon } from "../../ui/Icon";
 import { notify } from "../../ui/Toasts";
 import { Named } from "../queue/destructive";
-import { pauseEndMs } from "./controls";
-import { saveControls } from "./save";
+import { type Controls, pauseEndMs } from "./controls";
+import { loadControls, saveControls, toControl } from "./save";
 
 const LENGTHS: [minutes: string, label: string][] = [
   ["", "Until it is resumed"],
@@ -23,17 +25,32 @@ const LENGTHS: [minutes: string, label: string][] = [
 /** No message is retained for longer than 14 days. */
 const MINUTES_MAX = 14 * 24 * 60;
 
-export function PauseDialog({ queue }: { queue: Resource }) {
-  const [values, bind] = useForm({ length: "", other: "" });
+function PauseForm({
+  queue,
+  paused = "",
+  guard,
+}: {
+  queue: Resource;
+  paused?: string;
+  guard: Guard<Controls>;
+}) {
+  const currentEndMs = pauseEndMs(paused);
+  const [values, bind] = useForm({ length: currentEndMs ? "current" : "", other: "" });
+  const lengths: typeof LENGTHS = currentEndMs
+    ? [["current", `Until ${nearTime(currentEndMs, now())}`], ...LENGTHS]
+    : LENGTHS;
   const minutes = Number(values.length === "other" ? values.other : values.length);
   const endMs = () => now() + minutes * 60_000;
   const pause = async () => {
-    const paused = minutes ? new Date(endMs()).toISOString().replace(/\.\d+/, "") : "true";
-    await saveControls(queue, { paused });
+    await guard((controls) => controls.paused);
+    if (values.length === "current") return;
+    await saveControls(queue, {
+      paused: minutes ? new Date(endMs()).toISOString().replace(/\.\d+/, "") : "true",
+    });
     notify(`Paused ${queue.name}.`);
   };
   return (
-    <FormDialog title="Pause the queue" submit="Pause queue" onSubmit={pause}>
+    <DialogForm submit={paused ? "Save" : "Pause queue"} onSubmit={pause}>
       <p>
         No consumer or function receives messages from <Named resource={queue} /> while it is paused.
         Producers can still send, consumers can finish the messages that they hold, and messages still expire.
@@ -41,7 +58,7 @@ export function PauseDialog({ queue }: { queue: Resource }) {
       <div class="fields">
         <Field
           label="Duration"
-          options={LENGTHS}
+          options={lengths}
           hint={minutes > 0 && minutes <= MINUTES_MAX ? `Resumes at ${nearTime(endMs(), now())}.` : undefined}
           {...bind("length")}
         />
@@ -49,7 +66,15 @@ export function PauseDialog({ queue }: { queue: Resource }) {
           <Field label="Minutes" required range={[1, MINUTES_MAX]} {...bind("other")} />
         )}
       </div>
-    </FormDialog>
+    </DialogForm>
+  );
+}
+
+export function PauseDialog({ queue }: { queue: Resource }) {
+  return (
+    <Editor title="Pause the queue" load={(signal) => loadControls(queue, signal)}>
+      {({ paused }, guard) => <PauseForm queue={queue} paused={paused} guard={guard} />}
+    </Editor>
   );
 }
 
@@ -74,6 +99,7 @@ export function ResumeDialog({ queue }: { queue: Resource }) {
 
 export function PausedBanner({ queue, paused }: { queue: Resource; paused: string }) {
   const endMs = pauseEndMs(paused);
+  const refusal = useRefusal(toControl(queue));
   return (
     <section class="notice warning" aria-label="Pause">
       <Icon name="pause" />
@@ -83,9 +109,11 @@ export function PausedBanner({ queue, paused }: { queue: Resource; paused: strin
           {endMs ? `${nearTime(endMs, now())} (in ${duration((endMs - now()) / 1000)})` : "it is resumed"}.
         </strong>{" "}
         Consumers receive nothing. Messages still arrive and expire.{" "}
-        <button type="button" class="link" onClick={() => openDialog(<PauseDialog queue={queue} />)}>
-          Change the duration
-        </button>
+        {!refusal && (
+          <button type="button" class="link" onClick={() => openDialog(<PauseDialog queue={queue} />)}>
+            Change the duration
+          </button>
+        )}
       </p>
     </section>
   );

@@ -1,7 +1,15 @@
 import { admin } from "../../api/admin";
 import { onQueue } from "../../api/aws";
-import type { Resource } from "../../lib/resource";
-import { TAG_PREFIX } from "./controls";
+import type { Need } from "../../api/permissions";
+import { arnOf, type Resource } from "../../lib/resource";
+import { type Controls, TAG_PREFIX } from "./controls";
+
+export const toControl = (queue: Resource): Need => [arnOf("sqs", queue), "sqs:TagQueue"];
+export const toResume = (queue: Resource): Need => [arnOf("sqs", queue), "sqs:UntagQueue"];
+
+export async function loadControls(queue: Resource, signal?: AbortSignal): Promise<Controls> {
+  return (await admin.queue(queue, signal)).controls ?? {};
+}
 
 /** Changes the tags of the given controls. An empty value removes the tag. */
 export async function saveControls(queue: Resource, changes: Record<string, string>): Promise<void> {
@@ -11,11 +19,4 @@ export async function saveControls(queue: Resource, changes: Record<string, stri
   // New values are sent first, so that nothing changes if the node rejects one.
   if (set.length) await onQueue(queue, "TagQueue", { Tags: Object.fromEntries(set) });
   if (TagKeys.length) await onQueue(queue, "UntagQueue", { TagKeys });
-  if (set.length === 0) return;
-  // A version without delivery controls stores them like any other tag, and keeps delivering.
-  const summary = await admin.queue(queue, undefined).catch(() => null);
-  if (summary && !summary.controls)
-    throw new Error(
-      "The tag was saved, but the node does not report the control as active. Check that every node runs a version that has delivery controls, and try again.",
-    );
 }

@@ -2,7 +2,7 @@ import { admin } from "../../api/admin";
 import type { ClusterStatus, QueueList } from "../../api/types";
 import { HistoryCharts } from "../../charts/HistoryCharts";
 import { count, NONE, perSecond } from "../../lib/format";
-import { type Polled, SLOW_MS, usePoll } from "../../lib/poll";
+import { isStale, type Polled, SLOW_MS, usePoll } from "../../lib/poll";
 import { useSteadyOrder } from "../../lib/steadyOrder";
 import { Loaded, Panel, Stale } from "../../ui/Panel";
 import { PageHeader, Stats } from "../../ui/parts";
@@ -33,7 +33,7 @@ export function OverviewPage({ status }: { status: Polled<ClusterStatus> }) {
   const queues = usePoll((signal) => admin.queues({ order: "traffic", limit: 5, trends: true }, signal));
   const history = usePoll(admin.history, SLOW_MS);
   const [rows, holdOrder] = useSteadyOrder(queues.data?.queues ?? [], "", queueKey);
-  const isEmpty = queues.data?.queue_count === 0;
+  const isEmpty = queues.data?.queue_count === 0 && !isStale(queues);
   // Trouble with the nodes comes first, because it can cause any of the other problems.
   const isClusterFirst =
     status.data &&
@@ -59,7 +59,7 @@ export function OverviewPage({ status }: { status: Polled<ClusterStatus> }) {
               <NoQueues />
             ) : (
               <div {...holdOrder}>
-                <QueueTable label="Busiest queues" rows={rows} />
+                <QueueTable label="Busiest queues" rows={rows} isStale={isStale(queues)} />
               </div>
             )
           }

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { admin } from "../../api/admin";
 import type { ProblemList } from "../../api/types";
-import { count, plural } from "../../lib/format";
+import { count, plural, sentence } from "../../lib/format";
 import { FAST_MS, type Polled, usePoll } from "../../lib/poll";
 import { useSteadyOrder } from "../../lib/steadyOrder";
 import { Button } from "../../ui/Button";
@@ -17,7 +17,8 @@ const LOADED_MAX = 100;
 async function problemsOfQueues(limit: number, signal: AbortSignal): Promise<ProblemList> {
   const list = await admin.queues({ problems: true, limit }, signal);
   const problems = list.queues.flatMap(problemsOf);
-  return { problems, problem_count: problems.length + Math.max(0, list.problem_count - list.queues.length) };
+  const unlisted = Math.max(0, list.problem_count - list.queues.length);
+  return { problems, problem_count: problems.length + unlisted, stale: list.stale };
 }
 
 interface ListProps {
@@ -37,15 +38,23 @@ function Incidents({ source, list, isRestricted }: ListProps) {
   // The problems that were not loaded may or may not be related to the others.
   const isComplete = list.problem_count <= list.problems.length;
   const critical = incidents.filter(isCritical).length;
-  const tone = source.error ? "info" : critical ? "critical" : incidents.length ? "warning" : "good";
+  const tone = source.staleness ? "info" : critical ? "critical" : incidents.length ? "warning" : "good";
   const total = isComplete ? incidents.length : list.problem_count;
   return (
     <>
       <div class={`verdict ${tone}`}>
         <Icon name={tone} />
-        <h2>{total ? plural(total, "problem") : "No problems"}</h2>
+        <h2>
+          {total
+            ? plural(total, "problem")
+            : source.staleness
+              ? "Problems cannot be ruled out"
+              : "No problems"}
+        </h2>
         <p class="muted">
+          {source.staleness && `${sentence(source.staleness)} `}
           {total === 0 &&
+            !source.staleness &&
             (isRestricted
               ? "The queues that you may see are keeping up."
               : "Every queue, subscription and function is keeping up.")}

@@ -1,5 +1,6 @@
 // The buttons that lead from a problem to its next step.
 import type { VNode } from "preact";
+import type { Need } from "../../api/permissions";
 import type { ResourceProblem } from "../../api/types";
 import { isFifo, parseArn } from "../../lib/resource";
 import { href, queueHref, scheduleGroupHref, topicHref } from "../../lib/routes";
@@ -8,9 +9,10 @@ import { openDialog } from "../../ui/Dialog";
 import { Icon, type IconName } from "../../ui/Icon";
 import { ControlsDialog } from "../controls/ControlsDialog";
 import { ResumeDialog } from "../controls/pause";
+import { toControl, toResume } from "../controls/save";
 import { kindOf } from "./incidents";
 
-export type Step = { label: string } & ({ href: string } | { dialog: VNode; icon: IconName });
+export type Step = { label: string } & ({ href: string } | { dialog: VNode; icon: IconName; needs?: Need });
 
 export function causesIn(deadLetterQueue?: string | null): Step[] {
   if (!deadLetterQueue) return [];
@@ -21,10 +23,12 @@ export function causesIn(deadLetterQueue?: string | null): Step[] {
 export function stepsOf(problem: ResourceProblem): Step[] {
   const resource = parseArn(problem.resource);
   if (resource.service === "sns") return [{ label: "View the topic", href: topicHref(resource) }];
-  if (resource.service === "scheduler")
-    return [{ label: "View the schedules", href: scheduleGroupHref(resource) }];
-  const messages = (label: string, params = {}) => ({ label, href: queueHref(resource, "messages", params) });
   const kind = kindOf(problem);
+  if (resource.service === "scheduler") {
+    const outcome = kind === "waiting-schedules" ? "" : "failing";
+    return [{ label: "View the schedules", href: scheduleGroupHref(resource, { outcome }) }];
+  }
+  const messages = (label: string, params = {}) => ({ label, href: queueHref(resource, "messages", params) });
   switch (kind) {
     case "dead-letters":
       // There is no command if the dead letters have already been redriven.
@@ -33,14 +37,29 @@ export function stepsOf(problem: ResourceProblem): Step[] {
       return causesIn(problem.resource);
     case "dead-letter-queue-missing":
     case "dead-letter-queue-denied":
+    case "dead-letter-loop":
       return [{ label: "Edit the redrive policy", href: queueHref(resource, "settings") }];
     case "inactive-controls":
       return [{ label: "View the tags", href: queueHref(resource, "settings") }];
     case "paused":
-      return [{ label: "Resume", icon: "play", dialog: <ResumeDialog queue={resource} /> }];
+      return [
+        {
+          label: "Resume",
+          icon: "play",
+          needs: toResume(resource),
+          dialog: <ResumeDialog queue={resource} />,
+        },
+      ];
     case "limited":
     case "queue-full":
-      return [{ label: "Edit the limits", icon: "sliders", dialog: <ControlsDialog queue={resource} /> }];
+      return [
+        {
+          label: "Edit the limits",
+          icon: "sliders",
+          needs: toControl(resource),
+          dialog: <ControlsDialog queue={resource} />,
+        },
+      ];
     case "expiry-risk":
       return [{ label: "View the settings", href: queueHref(resource, "settings") }];
     case "failing-function":
@@ -66,7 +85,12 @@ export function Steps({ steps }: { steps: Step[] }) {
             <Icon name="right" />
           </a>
         ) : (
-          <Button key={step.label} icon={step.icon} onClick={() => openDialog(step.dialog)}>
+          <Button
+            key={step.label}
+            icon={step.icon}
+            needs={step.needs}
+            onClick={() => openDialog(step.dialog)}
+          >
             {step.label}
           </Button>
         ),

@@ -4,7 +4,7 @@ import { onQueue } from "../../api/aws";
 import type { QueueSummary } from "../../api/types";
 import { count, plural } from "../../lib/format";
 import { navigate } from "../../lib/navigation";
-import { ONCE, usePoll } from "../../lib/poll";
+import { usePoll } from "../../lib/poll";
 import { functionName, parseArn, type Resource, scopeLabel } from "../../lib/resource";
 import { FormDialog } from "../../ui/Dialog";
 import { Notice } from "../../ui/parts";
@@ -14,8 +14,8 @@ import { reloadMessages } from "../messages/useSearch";
 export const depthOf = (queue: QueueSummary) => queue.visible + queue.in_flight + queue.delayed;
 
 function useContents(queue: Resource): string {
-  const { data } = usePoll((signal) => admin.queue(queue, signal));
-  if (!data) return "all messages";
+  const { data, staleness } = usePoll((signal) => admin.queue(queue, signal));
+  if (!data || staleness || data.uncounted_shards) return "all messages";
   return `${plural(depthOf(data), "message")} (${count(data.visible)} visible, ${count(data.in_flight)} in flight and ${count(data.delayed)} delayed)`;
 }
 
@@ -46,7 +46,7 @@ export function PurgeDialog({ queue }: { queue: Resource }) {
 }
 
 export function DeleteQueueDialog({ queue }: { queue: Resource }) {
-  const links = usePoll((signal) => admin.links(queue, signal), ONCE).data;
+  const links = usePoll((signal) => admin.links(queue, signal)).data;
   const users = [
     ...(links?.dead_letter_sources ?? []).map((arn) => `the queue ${parseArn(arn).name}`),
     ...(links?.subscriptions ?? []).map(({ topic }) => `the topic ${parseArn(topic).name}`),

@@ -6,9 +6,9 @@ import { FormDialog, openDialog } from "../../ui/Dialog";
 import { Check, Field, useForm } from "../../ui/form";
 import { Empty } from "../../ui/parts";
 import { notify } from "../../ui/Toasts";
-import { NUMERIC_ATTRIBUTES, redrivePolicy } from "../settings/attributes";
+import { NUMERIC_ATTRIBUTES, queueArn, redrivePolicy } from "../settings/attributes";
 import { refuseExisting } from "./existing";
-import { useScopeFields, withFifoSuffix } from "./scope";
+import { toCreate, useScopeFields, withFifoSuffix } from "./scope";
 
 function CreateQueueDialog() {
   const [values, bind] = useForm({
@@ -23,6 +23,7 @@ function CreateQueueDialog() {
   const isFifo = values.isFifo || values.name.trim().endsWith(".fifo");
   const create = async () => {
     const queue = { ...readScope(), name: withFifoSuffix(values.name, isFifo) };
+    queueArn("Name", queue.name, queue);
     const attributes = {
       ...numbers,
       ...(isFifo && { FifoQueue: "true", ContentBasedDeduplication: String(values.isContentBased) }),
@@ -54,9 +55,15 @@ function CreateQueueDialog() {
           label="Dead-letter queue"
           placeholder="None"
           hint="The name of an existing queue."
+          apiNames={["RedrivePolicy"]}
           {...bind("deadLetterQueue")}
         />
-        <Field label="Maximum receives" range={[1, 1000]} {...bind("receives")} />
+        <Field
+          label="Maximum receives"
+          range={[1, 1000]}
+          required={Boolean(values.deadLetterQueue)}
+          {...bind("receives")}
+        />
       </div>
       <details>
         <summary>More settings</summary>
@@ -67,6 +74,7 @@ function CreateQueueDialog() {
                 key={name}
                 label={label}
                 range={range}
+                apiNames={[name]}
                 placeholder={String(initial)}
                 {...bindNumber(name)}
                 value={numbers[name] ?? ""}
@@ -82,7 +90,12 @@ function CreateQueueDialog() {
 
 export function CreateQueueButton() {
   return (
-    <Button kind="primary" icon="plus" onClick={() => openDialog(<CreateQueueDialog />)}>
+    <Button
+      kind="primary"
+      icon="plus"
+      needs={toCreate("sqs", "CreateQueue")}
+      onClick={() => openDialog(<CreateQueueDialog />)}
+    >
       Create queue
     </Button>
   );
@@ -94,7 +107,11 @@ export function NoQueues() {
       <p>
         Create one here, with <code>squorum queue create</code>, or with any SQS client.
       </p>
-      <Button icon="plus" onClick={() => openDialog(<CreateQueueDialog />)}>
+      <Button
+        icon="plus"
+        needs={toCreate("sqs", "CreateQueue")}
+        onClick={() => openDialog(<CreateQueueDialog />)}
+      >
         Create the first queue
       </Button>
     </Empty>

@@ -14,9 +14,9 @@ type Sort = Column<QueueSummary>["sort"];
 
 export const queueKey = (queue: QueueSummary) => arnOf("sqs", queue);
 
-function Status({ queue }: { queue: QueueSummary }) {
+function Status({ queue, isStale }: { queue: QueueSummary; isStale: boolean }) {
   const [worst, ...others] = queue.problems ?? [];
-  if (!worst) return <span class="zero">OK</span>;
+  if (!worst) return <span class="zero">{isStale ? "Unknown" : "OK"}</span>;
   return (
     <span title={worst.cause}>
       <Badge tone={worst.severity}>{worst.title}</Badge>
@@ -47,10 +47,12 @@ function Name({ queue }: { queue: QueueSummary }) {
 export function QueueTable({
   label,
   rows,
+  isStale,
   sortBy,
 }: {
   label: string;
   rows: QueueSummary[];
+  isStale: boolean;
   sortBy?: (order: Order) => Sort;
 }) {
   const columns: Column<QueueSummary>[] = [
@@ -59,7 +61,7 @@ export function QueueTable({
       title: "Status",
       class: "status",
       sort: sortBy?.("problem"),
-      cell: (queue) => <Status queue={queue} />,
+      cell: (queue) => <Status queue={queue} isStale={isStale} />,
     },
     { title: "Last hour", class: "wide", cell: (queue) => <Sparkline values={queue.trend ?? []} /> },
     {

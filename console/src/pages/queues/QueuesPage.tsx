@@ -1,7 +1,7 @@
 import { admin } from "../../api/admin";
-import { count, plural } from "../../lib/format";
+import { count, plural, sentence } from "../../lib/format";
 import { replaceRoute } from "../../lib/navigation";
-import { FAST_MS, usePoll } from "../../lib/poll";
+import { FAST_MS, isStale, usePoll } from "../../lib/poll";
 import { href, type Params } from "../../lib/routes";
 import { useSteadyOrder } from "../../lib/steadyOrder";
 import { SearchBox, Segments, TagFilter } from "../../ui/form";
@@ -50,7 +50,7 @@ export function QueuesPage({ params }: { params: Params }) {
       <PageHeader title="Queues" badges={<Stale source={source} />}>
         <CreateQueueButton />
       </PageHeader>
-      <div class="panel">
+      <div class={isStale(source) ? "panel stale" : "panel"}>
         <div class="toolbar">
           <SearchBox
             label="Search queues"
@@ -75,12 +75,19 @@ export function QueuesPage({ params }: { params: Params }) {
           )}
           {list && (
             <span class="muted end">
-              {plural(list.queue_count, "queue")}, {count(list.problem_count)} with problems
+              {plural(list.queue_count, "queue")}, {count(list.problem_count)} with
+              {isStale(source) && " known"} problems
             </span>
           )}
         </div>
         <Loaded source={source}>
           {({ queue_count }) => {
+            if (queue_count === 0 && source.staleness)
+              return (
+                <Empty icon="warning" title="The list cannot be confirmed">
+                  {sentence(source.staleness)}
+                </Empty>
+              );
             if (queue_count === 0 && (search || tag))
               return (
                 <Empty icon="search" title="No queue matches">
@@ -93,7 +100,7 @@ export function QueuesPage({ params }: { params: Params }) {
             return (
               <>
                 <div {...holdOrder}>
-                  <QueueTable label="Queues" rows={rows} sortBy={sortBy} />
+                  <QueueTable label="Queues" rows={rows} isStale={isStale(source)} sortBy={sortBy} />
                 </div>
                 <Pager
                   page={page}

@@ -1,4 +1,5 @@
 import { toError } from "../../api/errors";
+import { FieldError } from "../../lib/fieldError";
 
 /**
  * Throws if `lookup` finds the resource. `CreateQueue` and `CreateTopic` succeed for an existing resource, so
@@ -11,5 +12,5 @@ export async function refuseExisting(noun: string, name: string, lookup: Promise
     if (toError(cause).isOutage) throw cause;
     return;
   }
-  throw new Error(`The ${noun} ${name} already exists.`);
+  throw new FieldError("Name", `The ${noun} ${name} already exists.`);
 }

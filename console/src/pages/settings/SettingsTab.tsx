@@ -1,38 +1,19 @@
-import type { VNode } from "preact";
-import { onQueue } from "../../api/aws";
 import type { QueueSummary } from "../../api/types";
 import { bytes, dateTime, duration } from "../../lib/format";
-import { ONCE, usePoll } from "../../lib/poll";
+import { type Polled, SLOW_MS, usePoll } from "../../lib/poll";
 import { arnOf, isFifo, type Resource } from "../../lib/resource";
-import { Button } from "../../ui/Button";
 import { Code } from "../../ui/Code";
-import { openDialog } from "../../ui/Dialog";
 import { Loaded, Panel } from "../../ui/Panel";
 import { ArnLink, Facts } from "../../ui/parts";
 import { ControlsPanel } from "../controls/ControlsPanel";
-import { type Attributes, parseRedrivePolicy } from "./attributes";
-import { AttributesDialog, DocumentDialog, type Props, RedrivePolicyDialog } from "./dialogs";
+import { EditButton, loadAttributes } from "./AttributeEditor";
+import { type Attributes, parseAllowPolicy, parseRedrivePolicy } from "./attributes";
+import { AllowPolicyForm, AttributesForm, PolicyForm, RedrivePolicyForm } from "./forms";
 import { TagsPanel } from "./TagsPanel";
 
-const DOCUMENTS = [
-  {
-    name: "Policy",
-    label: "Access policy",
-    absent: "The queue has no policy, so only identity policies grant access to it.",
-  },
-  {
-    name: "RedriveAllowPolicy",
-    label: "Redrive allow policy",
-    absent: "Any queue may use this queue as its dead-letter queue.",
-  },
-];
-
-function editButton(what: string, dialog: VNode) {
-  return (
-    <Button icon="edit" label={`Edit the ${what.toLowerCase()}`} onClick={() => openDialog(dialog)}>
-      Edit
-    </Button>
-  );
+interface Props {
+  queue: Resource;
+  attributes: Attributes;
 }
 
 function AttributeFacts({ queue, attributes }: Props) {
@@ -79,49 +60,61 @@ function RedriveFacts({ queue, attributes }: Props) {
   );
 }
 
-export function SettingsTab({ queue, summary }: { queue: Resource; summary?: QueueSummary }) {
-  const load = () =>
-    onQueue<{ Attributes: Attributes }>(queue, "GetQueueAttributes", { AttributeNames: ["All"] });
-  const source = usePoll(async () => ({ queue, attributes: (await load()).Attributes }), ONCE);
-  const props = source.data;
+function AccessPolicy({ attributes }: Props) {
+  return (
+    <div class="panel-body">
+      {attributes.Policy ? (
+        <Code label="Access policy document" text={attributes.Policy} />
+      ) : (
+        <p class="muted">The queue has no policy, so only identity policies grant access to it.</p>
+      )}
+    </div>
+  );
+}
+
+function AllowedSources({ attributes }: Props) {
+  const { permission, sources } = parseAllowPolicy(attributes.RedriveAllowPolicy);
+  const who =
+    { allowAll: "Any queue", denyAll: "No queue" }[permission] ?? `Only ${sources.replaceAll("\n", ", ")}`;
+  return <p class="panel-body muted">{who} may use this queue as a dead-letter queue.</p>;
+}
+
+const POLICIES = [
+  { title: "Redrive policy", View: RedriveFacts, Form: RedrivePolicyForm },
+  { title: "Access policy", View: AccessPolicy, Form: PolicyForm, isWide: true },
+  { title: "Redrive allow policy", View: AllowedSources, Form: AllowPolicyForm },
+];
+
+export function SettingsTab({ queue, summary }: { queue: Resource; summary: Polled<QueueSummary> }) {
+  // The node audits each of these requests.
+  const source = usePoll(() => loadAttributes(queue), SLOW_MS);
+  const attributes = source.data;
   return (
     <div class="split">
       <div class="stack">
         <Panel
           title="Attributes"
           source={source}
-          actions={props && editButton("attributes", <AttributesDialog {...props} />)}
+          actions={attributes && <EditButton queue={queue} what="attributes" Form={AttributesForm} />}
         >
-          <Loaded source={source}>{(data) => <AttributeFacts {...data} />}</Loaded>
+          <Loaded source={source}>{(data) => <AttributeFacts queue={queue} attributes={data} />}</Loaded>
         </Panel>
         <TagsPanel queue={queue} />
       </div>
-      {props && (
-        <div class="stack">
-          {summary && <ControlsPanel queue={summary} />}
-          <Panel
-            title="Redrive policy"
-            actions={editButton("redrive policy", <RedrivePolicyDialog {...props} />)}
-          >
-            <RedriveFacts {...props} />
-          </Panel>
-          {DOCUMENTS.map(({ name, label, absent }) => (
+      <div class="stack">
+        {summary.data && <ControlsPanel queue={summary.data} source={summary} />}
+        {attributes &&
+          POLICIES.map(({ title, View, ...editor }) => (
             <Panel
-              key={name}
-              title={label}
-              actions={editButton(label, <DocumentDialog {...props} name={name} label={label} />)}
+              key={title}
+              title={title}
+              source={source}
+              actions={<EditButton queue={queue} what={title.toLowerCase()} {...editor} />}
             >
-              <div class="panel-body">
-                {props.attributes[name] ? (
-                  <Code label={`${label} document`} text={props.attributes[name]} />
-                ) : (
-                  <p class="muted">{absent}</p>
-                )}
-              </div>
+              <View queue={queue} attributes={attributes} />
             </Panel>
           ))}
-        </div>
-      )}
+      </div>
     </div>
   );
 }

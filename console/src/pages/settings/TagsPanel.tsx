@@ -1,10 +1,11 @@
 import { useState } from "preact/hooks";
 import { onQueue } from "../../api/aws";
-import { ONCE, usePoll } from "../../lib/poll";
-import type { Resource } from "../../lib/resource";
+import { SLOW_MS, usePoll } from "../../lib/poll";
+import { arnOf, type Resource } from "../../lib/resource";
 import { href } from "../../lib/routes";
 import { Button } from "../../ui/Button";
-import { FormDialog, openDialog } from "../../ui/Dialog";
+import { DialogForm, openDialog } from "../../ui/Dialog";
+import { Editor, type Guard } from "../../ui/Editor";
 import { Loaded, Panel } from "../../ui/Panel";
 import { type Fact, Facts } from "../../ui/parts";
 import { RowsEditor, uniqueRows } from "../../ui/RowsEditor";
@@ -12,21 +13,33 @@ import { Text } from "../../ui/Text";
 import { notify } from "../../ui/Toasts";
 import { type Attributes, changed } from "./attributes";
 
-function TagsDialog({ queue, tags }: { queue: Resource; tags: Attributes }) {
+async function loadTags(queue: Resource): Promise<Attributes> {
+  return (await onQueue<{ Tags?: Attributes }>(queue, "ListQueueTags")).Tags ?? {};
+}
+
+function TagsForm({ queue, tags, guard }: { queue: Resource; tags: Attributes; guard: Guard<Attributes> }) {
   const [rows, setRows] = useState(() => Object.entries(tags).map(([name, value]) => ({ name, value })));
   const save = async () => {
-    const after = Object.fromEntries(uniqueRows(rows).map(({ name, value }) => [name, value]));
+    const after = Object.fromEntries(uniqueRows(rows, "Tags").map(({ name, value }) => [name, value]));
     const Tags = changed(tags, after);
     const TagKeys = Object.keys(tags).filter((name) => !Object.hasOwn(after, name));
+    await guard((it) => [...Object.keys(Tags), ...TagKeys].map((name) => it[name]));
     // New tags are added first, so that a rejected new name does not cost the old tag.
     if (Object.keys(Tags).length) await onQueue(queue, "TagQueue", { Tags });
     if (TagKeys.length) await onQueue(queue, "UntagQueue", { TagKeys });
     notify(`Saved the tags of ${queue.name}.`);
   };
   return (
-    <FormDialog title="Edit the tags" submit="Save" onSubmit={save}>
-      <RowsEditor noun="Tag" limit={50} rows={rows} onChange={setRows} blank={{ name: "", value: "" }} />
-    </FormDialog>
+    <DialogForm submit="Save" onSubmit={save}>
+      <RowsEditor
+        noun="Tag"
+        limit={50}
+        apiNames={["Tag", "Tags", "tags"]}
+        rows={rows}
+        onChange={setRows}
+        blank={{ name: "", value: "" }}
+      />
+    </DialogForm>
   );
 }
 
@@ -41,16 +54,18 @@ function linkToFilter([key, value]: [string, string]): Fact {
 }
 
 export function TagsPanel({ queue }: { queue: Resource }) {
-  const source = usePoll(
-    async () => (await onQueue<{ Tags?: Attributes }>(queue, "ListQueueTags")).Tags ?? {},
-    ONCE,
+  const source = usePoll(() => loadTags(queue), SLOW_MS);
+  const editor = (
+    <Editor title="Edit the tags" load={() => loadTags(queue)}>
+      {(tags, guard) => <TagsForm queue={queue} tags={tags} guard={guard} />}
+    </Editor>
   );
-  const tags = source.data;
-  const edit = tags && (
+  const edit = source.data && (
     <Button
       icon="edit"
       label="Edit the tags"
-      onClick={() => openDialog(<TagsDialog queue={queue} tags={tags} />)}
+      needs={[arnOf("sqs", queue), "sqs:TagQueue"]}
+      onClick={() => openDialog(editor)}
     >
       Edit
     </Button>

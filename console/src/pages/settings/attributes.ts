@@ -1,4 +1,5 @@
-import { arnOf, parseArn, resolveQueue, type Scope } from "../../lib/resource";
+import { FieldError } from "../../lib/fieldError";
+import { arnOf, parseArn, type Resource, resolveQueue, type Scope } from "../../lib/resource";
 
 export type Attributes = Record<string, string>;
 
@@ -20,13 +21,20 @@ export const NUMERIC_ATTRIBUTES = [
   },
 ] as const;
 
+/** Returns the ARN of the queue whose name or ARN the user has entered in the field `label`. */
+export function queueArn(label: string, text: string, scope: Scope): string {
+  const queue = resolveQueue(text, scope);
+  if (/^[\w-]+(\.fifo)?$/.test(queue.name) && queue.name.length <= 80) return arnOf("sqs", queue);
+  throw new FieldError(label, "A queue's name has up to 80 letters, digits, hyphens and underscores.");
+}
+
 /** Returns the `RedrivePolicy` attribute. The empty string removes the policy. */
-export function redrivePolicy(target: string, receives: string, scope: Scope): string {
+export function redrivePolicy(target: string, receives: string, queue: Resource): string {
   if (!target.trim()) return "";
-  return JSON.stringify({
-    deadLetterTargetArn: arnOf("sqs", resolveQueue(target, scope)),
-    maxReceiveCount: Number(receives),
-  });
+  const deadLetterTargetArn = queueArn("Dead-letter queue", target, queue);
+  if (deadLetterTargetArn === arnOf("sqs", queue))
+    throw new FieldError("Dead-letter queue", "A queue cannot be its own dead-letter queue.");
+  return JSON.stringify({ deadLetterTargetArn, maxReceiveCount: Number(receives) });
 }
 
 export function parseRedrivePolicy(text: string | undefined): { target: string; receives: string } {
@@ -35,6 +43,26 @@ export function parseRedrivePolicy(text: string | undefined): { target: string; 
     target: parseArn(policy.deadLetterTargetArn ?? "").name,
     receives: String(policy.maxReceiveCount ?? 5),
   };
+}
+
+export interface AllowedSources {
+  permission: string;
+  /** The names of the queues, separated by commas or white space. */
+  sources: string;
+}
+
+export function parseAllowPolicy(text: string | undefined): AllowedSources {
+  const { redrivePermission = "allowAll", sourceQueueArns = [] } = JSON.parse(text || "{}");
+  const names = sourceQueueArns.map((arn: string) => parseArn(arn).name);
+  return { permission: redrivePermission, sources: names.join("\n") };
+}
+
+export function allowPolicy({ permission, sources }: AllowedSources, scope: Scope): string {
+  if (permission !== "byQueue") return JSON.stringify({ redrivePermission: permission });
+  const names = new Set(sources.split(/[\s,]+/).filter(Boolean));
+  if (names.size === 0 || names.size > 10) throw new FieldError("Source queues", "Enter one to ten queues.");
+  const sourceQueueArns = [...names].map((name) => queueArn("Source queues", name, scope));
+  return JSON.stringify({ redrivePermission: permission, sourceQueueArns });
 }
 
 /** Returns only the entries that differ, so that saving does not undo another user's changes. */

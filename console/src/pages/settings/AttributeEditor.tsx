@@ -1,0 +1,59 @@
+// Loads and saves a queue's attributes for the forms that change them.
+import type { ComponentType } from "preact";
+import { onQueue } from "../../api/aws";
+import { arnOf, type Resource } from "../../lib/resource";
+import { Button } from "../../ui/Button";
+import { openDialog } from "../../ui/Dialog";
+import { Editor } from "../../ui/Editor";
+import { notify } from "../../ui/Toasts";
+import { type Attributes, changed } from "./attributes";
+
+export interface FormProps {
+  queue: Resource;
+  attributes: Attributes;
+  /** Stores those of the attributes that the user has changed, unless someone else has changed them too. */
+  save: (attributes: Attributes) => Promise<void>;
+}
+
+export async function loadAttributes(queue: Resource): Promise<Attributes> {
+  const input = { AttributeNames: ["All"] };
+  return (await onQueue<{ Attributes: Attributes }>(queue, "GetQueueAttributes", input)).Attributes;
+}
+
+interface Props {
+  queue: Resource;
+  what: string;
+  Form: ComponentType<FormProps>;
+  isWide?: boolean;
+}
+
+function AttributeEditor({ queue, what, Form, isWide }: Props) {
+  return (
+    <Editor title={`Edit the ${what}`} isWide={isWide} load={() => loadAttributes(queue)}>
+      {(attributes, guard) => {
+        const save = async (edited: Attributes) => {
+          const Attributes = changed(attributes, edited);
+          const names = Object.keys(Attributes);
+          if (names.length === 0) return;
+          await guard((it) => names.map((name) => it[name]));
+          await onQueue(queue, "SetQueueAttributes", { Attributes });
+          notify(`Saved the settings of ${queue.name}.`);
+        };
+        return <Form queue={queue} attributes={attributes} save={save} />;
+      }}
+    </Editor>
+  );
+}
+
+export function EditButton(props: Props) {
+  return (
+    <Button
+      icon="edit"
+      label={`Edit the ${props.what}`}
+      needs={[arnOf("sqs", props.queue), "sqs:SetQueueAttributes"]}
+      onClick={() => openDialog(<AttributeEditor {...props} />)}
+    >
+      Edit
+    </Button>
+  );
+}
