@@ -86,7 +86,7 @@ fn several(input: &StatusInput<'_>, members: &[&ObservedMember]) -> Finding {
 
 fn consequence(input: &StatusInput<'_>) -> &'static str {
     if !has_majority(input) {
-        return "The cluster has lost its majority.";
+        return "This node cannot reach a majority of the cluster.";
     }
     let placement = &input.membership.placement;
     let is_open = |group: GroupId| placement.group(group).is_some_and(|it| it.is_open);
