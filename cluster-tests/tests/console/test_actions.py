@@ -24,7 +24,7 @@ def select(console, *bodies: str) -> None:
 
 def search(console, text: str, matches: int) -> None:
     console.main.get_by_role("searchbox", name="Body contains").fill(text)
-    with console.page.expect_response(re.compile(f"body={text}")):
+    with console.page.expect_response(re.compile(f"search={text}")):
         console.button("Search").click()
     expect(console.rows("Messages").filter(has_text=text)).to_have_count(matches)
 
@@ -181,7 +181,7 @@ def test_load_more_stop_a_search_and_export_all_matches(console, scene):
     console.button("Load more").click()
     expect(console.rows("Messages")).to_have_count(100)
     # The request is never answered, like a search that is still scanning a large queue.
-    console.page.route(re.compile("body=rare"), lambda _route: None)
+    console.page.route(re.compile("search=rare"), lambda _route: None)
     console.main.get_by_role("searchbox", name="Body contains").fill("rare")
     console.button("Search").click()
     expect(console.main.get_by_role("progressbar", name="Search progress")).to_be_visible()

@@ -68,6 +68,8 @@ def test_a_resend_stops_when_an_original_cannot_be_deleted(scene, open_console):
     rights = ["squorum:GetStatus", "squorum:PeekMessages", "sqs:SendMessage"]
     key = new_user(iam, "sender", allow(rights))
     console = open_console(scene.node)
+    # The console offers every action if it cannot learn the permissions.
+    console.page.route("**/session/permissions", lambda route: route.fulfill(status=404))
     console.open()
     console.sign_in(key)
     expect(console.heading("Overview")).to_be_visible()

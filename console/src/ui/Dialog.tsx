@@ -40,12 +40,10 @@ export function DialogHost() {
 interface Props {
   title: string;
   isWide?: boolean;
-  /** Replaces the closing of the dialog by the Escape key. */
-  onEscape?: () => void;
   children: ComponentChildren;
 }
 
-export function Dialog({ title, isWide, onEscape, children }: Props) {
+export function Dialog({ title, isWide, children }: Props) {
   const element = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
     for (const editor of element.current?.querySelectorAll("textarea") ?? []) editor.setSelectionRange(0, 0);
@@ -62,11 +60,6 @@ export function Dialog({ title, isWide, onEscape, children }: Props) {
       class={isWide ? "roomy" : undefined}
       aria-labelledby="dialog-title"
       onClose={closeDialog}
-      onKeyDown={(event) => {
-        if (event.key !== "Escape" || !onEscape) return;
-        event.preventDefault();
-        onEscape();
-      }}
     >
       <h2 id="dialog-title">{title}</h2>
       {children}

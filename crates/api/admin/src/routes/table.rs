@@ -389,12 +389,12 @@ fn topics() -> Vec<Route> {
             .hosts(Hosts::Any)
             .summary("Lists functions with the mappings and subscriptions that invoke them.")
             .details("The response covers the whole cluster, but the settings are those of the \
-                responding node. The counts of a trigger start at zero when another node takes \
-                over, but a series of failures continues. `squorum function list` uses this route.")
+                responding node. The counts of a trigger start at zero when its runner \
+                fails, but a series of failures continues. `squorum function list` uses this route.")
             .response::<FunctionList>(),
         Route::post("/topics/{account}/{name}/match", Topics(GET_STATUS), topic_match::test)
             .read_only()
-            .summary("Lists the subscriptions that would receive a message.")
+            .summary("Lists the subscriptions that a message matches, and their delivery problems.")
             .details("The message is tested against each subscription's filter policy, and is not \
                 published. The request body may have up to 2 MiB. Because the route changes \
                 nothing, it needs credentials only when a GET route does.")
