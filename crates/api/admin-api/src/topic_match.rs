@@ -6,6 +6,8 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::topics::SubscriptionProblem;
+
 /// The body of `POST /topics/{account}/{name}/match`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -47,4 +49,6 @@ pub struct SubscriptionMatch {
     pub endpoint: String,
     /// Whether the subscription is confirmed and its filter policy, if any, accepts the message.
     pub matches: bool,
+    /// The reason that messages cannot be delivered, even if they match. Null if delivery works.
+    pub problem: Option<SubscriptionProblem>,
 }

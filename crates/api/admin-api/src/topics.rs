@@ -42,6 +42,9 @@ pub struct TopicSummary {
 pub struct TopicDetails {
     /// The ARN of the topic.
     pub arn: String,
+    /// A number that changes whenever the topic or one of its subscriptions is changed.
+    #[serde(default)]
+    pub revision: u64,
     /// The topic's subscriptions, sorted by endpoint.
     pub subscriptions: Vec<SubscriptionDetails>,
     /// The outcomes of the topic's messages in the last minute.
@@ -64,6 +67,9 @@ pub struct SubscriptionDetails {
     pub queue: String,
     /// The ARN of the subscription's dead-letter queue, if it has one.
     pub dead_letter_queue: Option<String>,
+    /// The reason that the dead-letter queue cannot take messages: `no_queue`, `forbidden` or
+    /// `no_key`. Null if it can, or if there is none.
+    pub dead_letter_problem: Option<SubscriptionProblem>,
     /// Whether raw message delivery is enabled.
     pub raw: bool,
     /// The scope of the filter policy, either `MessageAttributes` or `MessageBody`. Null if the

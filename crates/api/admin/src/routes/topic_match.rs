@@ -9,16 +9,14 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
 use squorum_admin_api::topic_match::{MatchRequest, SubscriptionMatch, TopicMatches};
-use squorum_functions::mask_secrets;
-use squorum_records::Records;
-use squorum_topics::{TopicArn, records};
+use squorum_topics::TopicArn;
 use squorum_types::service::Authorized;
 use squorum_types::{AccountId, Region};
 
 use super::Target;
 use super::request::JsonBody;
 use super::response::{json, rejection};
-use super::topics::synchronized_node;
+use super::topics::{subscriptions_of, synchronized_node};
 use crate::state::AdminState;
 
 /// Maximum size of the request body, which is twice the size of the largest message.
@@ -67,14 +65,14 @@ async fn matches(
         )
     })?;
     let matching: HashSet<_> = matching.iter().map(ToString::to_string).collect();
-    let gateway = &**running.node.gateway();
-    let mut all = records::subscriptions_of(gateway, topic).map_err(unavailable)?;
-    all.retain(|it| !records::has_expired(it, gateway.now()));
-    all.sort_by(|one, other| one.endpoint.cmp(&other.endpoint));
+    let all = subscriptions_of(&running, topic)
+        .await
+        .map_err(unavailable)?;
     let subscriptions = all.into_iter().map(|it| SubscriptionMatch {
         matches: matching.contains(&it.arn),
         arn: it.arn,
-        endpoint: mask_secrets(&it.endpoint),
+        endpoint: it.endpoint,
+        problem: it.problem,
     });
     Ok(TopicMatches {
         subscriptions: subscriptions.collect(),

@@ -129,8 +129,7 @@ async fn page(
 async fn topic(state: &AdminState, topic: &TopicArn) -> Result<Option<TopicDetails>, Unavailable> {
     let (running, arn) = (synchronized_node(state).await?, topic.to_string());
     let found = running.node.gateway().read(&records::topic(&arn))?;
-    let deliveries = deliveries(&running, &format!("{arn}:")).await?;
-    let mut subscriptions = subscriptions(&running, topic, &deliveries).await?;
+    let mut subscriptions = subscriptions_of(&running, topic).await?;
     if subscriptions.iter().any(|it| it.problem.is_some()) {
         let overview = running.node.monitor.queues(Freshness::Current).await?;
         for it in &mut subscriptions {
@@ -152,11 +151,21 @@ async fn topic(state: &AdminState, topic: &TopicArn) -> Result<Option<TopicDetai
         }
     }
     let last_minute = to_outcomes(running.node.monitor.outcomes_last_minute().await.get(&arn));
-    Ok(found.map(|_| TopicDetails {
+    Ok(found.map(|(revision, _)| TopicDetails {
         arn,
+        revision,
         subscriptions,
         last_minute,
     }))
+}
+
+/// Describes the subscriptions of one topic, without their diagnoses.
+pub(super) async fn subscriptions_of(
+    running: &Running,
+    topic: &TopicArn,
+) -> Result<Vec<SubscriptionDetails>, Unavailable> {
+    let deliveries = deliveries(running, &format!("{topic}:")).await?;
+    subscriptions(running, topic, &deliveries).await
 }
 
 /// Collects the progress of the subscriptions whose ARNs start with `prefix`. The other members are
@@ -192,7 +201,12 @@ async fn subscriptions(
             Protocol::Sqs => None,
             _ => Some(deliveries.of_subscription(gateway, &it.arn).await?),
         };
+        let dead_letter_problem = match QueueArn::parse(&it.dead_letter_queue) {
+            Some(queue) => queue_problem(running, topic, &queue).await?,
+            None => None,
+        };
         details.push(SubscriptionDetails {
+            dead_letter_problem,
             diagnosis: None,
             problem: problem(running, topic, &it, delivery.as_ref()).await?,
             delivery,
@@ -224,13 +238,21 @@ async fn problem(
             DeliveryState::Unassigned | DeliveryState::Running | DeliveryState::Disabled => None,
         });
     }
-    let gateway = &**running.node.gateway();
     let queue = QueueArn::parse(&subscription.endpoint)
         .ok_or("a stored subscription has an invalid queue ARN")?;
-    if let Some(problem) = check_queue(running, topic, &queue).await? {
+    queue_problem(running, topic, &queue).await
+}
+
+async fn queue_problem(
+    running: &Running,
+    topic: &TopicArn,
+    queue: &QueueArn,
+) -> Result<Option<SubscriptionProblem>, Unavailable> {
+    if let Some(problem) = check_queue(running, topic, queue).await? {
         return Ok(Some(problem));
     }
-    match gateway.check_key(&*gateway.recipient(&queue).await?).await {
+    let gateway = &**running.node.gateway();
+    match gateway.check_key(&*gateway.recipient(queue).await?).await {
         Err(ServiceError::KeyDenied { .. } | ServiceError::KeyUnavailable { .. }) => {
             Ok(Some(SubscriptionProblem::NoKey))
         }

@@ -155,6 +155,17 @@ fn dropped(subscription: &SubscriptionDetails) -> Option<u64> {
     subscription.diagnosis.as_ref()?.dropped
 }
 
+fn dead_letter_queue(
+    subscription: &SubscriptionDetails,
+    shorten: &impl Fn(&str) -> String,
+) -> String {
+    let name = shorten(subscription.dead_letter_queue.as_deref().unwrap_or("-"));
+    match subscription.dead_letter_problem {
+        Some(problem) => format!("{name} ({})", problem.text()),
+        None => name,
+    }
+}
+
 /// Lists the subscribed queues, if there are any.
 fn queues_table(topic: &TopicDetails, shorten: &impl Fn(&str) -> String) -> Option<String> {
     let mut table = table::plain(&[
@@ -173,7 +184,7 @@ fn queues_table(topic: &TopicDetails, shorten: &impl Fn(&str) -> String) -> Opti
             shorten(&subscription.queue).as_str(),
             if subscription.raw { "raw" } else { "enveloped" },
             subscription.filter_scope.as_deref().unwrap_or("-"),
-            &shorten(subscription.dead_letter_queue.as_deref().unwrap_or("-")),
+            &dead_letter_queue(subscription, shorten),
             match subscription.problem {
                 Some(problem) => problem.text(),
                 None if dropped(subscription).is_some() => "notifications were dropped",
@@ -210,7 +221,7 @@ fn endpoints_table(topic: &TopicDetails, shorten: &impl Fn(&str) -> String) -> O
             },
             if subscription.raw { "raw" } else { "enveloped" },
             subscription.filter_scope.as_deref().unwrap_or("-"),
-            &shorten(subscription.dead_letter_queue.as_deref().unwrap_or("-")),
+            &dead_letter_queue(subscription, shorten),
             match subscription.problem {
                 Some(SubscriptionProblem::Unconfirmed) => "unconfirmed",
                 _ => delivery.state.as_str(),

@@ -3,6 +3,7 @@
 use clap::Args;
 use serde_json::json;
 use squorum_admin_api::topic_match::TopicMatches;
+use squorum_admin_api::topics::SubscriptionProblem::Unconfirmed;
 use squorum_client::output::{Output, complain, count, render};
 use squorum_client::transport::TIMEOUT;
 use squorum_client::{RequestError, table};
@@ -141,10 +142,13 @@ fn format(matches: &TopicMatches) -> String {
     }
     let mut table = table::plain(&["MATCHES", "ENDPOINT"]);
     for subscription in all {
-        table.add_row([
-            if subscription.matches { "yes" } else { "no" },
-            &subscription.endpoint,
-        ]);
+        let answer = match (subscription.matches, subscription.problem) {
+            (_, Some(problem @ Unconfirmed)) => format!("no, {}", problem.text()),
+            (true, Some(problem)) => format!("yes, but {}", problem.text()),
+            (true, None) => "yes".to_owned(),
+            (false, _) => "no".to_owned(),
+        };
+        table.add_row([&answer, &subscription.endpoint]);
     }
     format!(
         " The message matches {} of {}.\n\n{}",

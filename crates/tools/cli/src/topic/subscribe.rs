@@ -135,6 +135,7 @@ pub(super) fn subscribe(
         ("ReturnSubscriptionArn".to_owned(), "true".to_owned()),
     ]);
     let granted = if arguments.no_grant { &[] } else { &queues[..] };
+    let known = details(connection, &topic, "").unwrap_or_default();
     let result = with_grants(connection, &topic, granted, &|| {
         connection.sns(&topic, "Subscribe", &parameters)
     })?;
@@ -143,7 +144,10 @@ pub(super) fn subscribe(
     output.choose(&json!({"SubscriptionArn": arn}), || {
         // A URL is not repeated, because it can contain a password.
         let subscriber = queue.map_or(format!("the {protocol} endpoint"), |it| it.to_string());
-        format!("Subscribed {subscriber} to {topic}.\n  ARN: {arn}")
+        match known.iter().any(|it| it.arn == arn) {
+            true => format!("The subscription of {subscriber} to {topic} already exists, and keeps its settings.\n  ARN: {arn}"),
+            false => format!("Subscribed {subscriber} to {topic}.\n  ARN: {arn}"),
+        }
     })
 }
 
