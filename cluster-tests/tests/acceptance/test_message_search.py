@@ -5,10 +5,15 @@ import uuid
 
 import pytest
 
+from squorum_tests.nodes.cluster import on_loopback
+from squorum_tests.nodes.leaders import wait_for_leader
+from squorum_tests.nodes.released import newest_below
 from squorum_tests.sqs.bulk import send_all
+from squorum_tests.sqs.queue import queue_on
 from squorum_tests.sqs.selected import Browser
 
 pytestmark = pytest.mark.one_protocol
+SEARCH_LEVEL = 18
 
 
 def test_all_states_are_listed_and_found_by_id(node, queue):
@@ -28,7 +33,10 @@ def test_all_states_are_listed_and_found_by_id(node, queue):
         assert browser.messages(state=message["State"]) == [message]
     assert browser.messages(id=ids["delayed"], state="visible") == []
     assert browser.messages(id=uuid.uuid4()) == []
-    assert browser.get("messages", id="17") == (400, "id must be a message ID, which is a UUID\n")
+    for name in ("id", "search"):
+        assert [it["Body"] for it in browser.messages(**{name: ids["delayed"][:8]})] == ["delayed"]
+    refusal = "id must be a message ID, or at least its first eight characters\n"
+    assert browser.get("messages", id="17") == (400, refusal)
 
 
 def test_a_search_counts_each_message_once(node, queue):
@@ -47,6 +55,29 @@ def test_a_search_counts_each_message_once(node, queue):
         assert sum(page["scanned"] for page in pages) == 300
 
 
+@pytest.mark.long("upgrades one node of a cluster")
+def test_a_leader_that_cannot_search_gives_the_same_results(tmp_path):
+    cluster = on_loopback(tmp_path)
+    try:
+        for member in cluster.nodes:
+            member.program = newest_below(SEARCH_LEVEL).binary()
+        cluster.start()
+        jobs = queue_on(cluster.nodes[0], "jobs.fifo", FifoQueue="true")
+        wanted = jobs.send(json.dumps({"city": "Köln"}), group="g", id="1")["MessageId"]
+        jobs.send("other", group="g", id="2")
+        upgraded = cluster.others(wait_for_leader(cluster, jobs.name))[0]
+        cluster.kill(upgraded)
+        cluster.nodes[upgraded].program = None
+        cluster.start_node(upgraded)
+        assert wait_for_leader(cluster, jobs.name) != upgraded
+        browser = Browser(cluster.nodes[upgraded], jobs)
+        for condition in ({"search": "KÖLN"}, {"search": wanted[:8]}, {"id": wanted[:8]}):
+            assert [it["MessageId"] for it in browser.messages(**condition)] == [wanted]
+    finally:
+        for member in cluster.nodes:
+            member.remove()
+
+
 def test_a_notification_is_searched_as_consumers_see_it(node, queue, topic):
     """The stored message has neither the ID nor the body that the queue delivers."""
     jobs = queue()
@@ -54,7 +85,12 @@ def test_a_notification_is_searched_as_consumers_see_it(node, queue, topic):
     topic.publish('a "quoted" word')
     received = jobs.receive_one()
     browser = Browser(node, jobs)
-    for condition in ({"id": received["MessageId"]}, {"body": 'a \\"quoted\\" word'}):
+    for condition in (
+        {"id": received["MessageId"]},
+        {"id": received["MessageId"][:8]},
+        {"body": 'a \\"quoted\\" word'},
+        {"search": 'A "Quoted" word'},
+    ):
         assert [message["Body"] for message in browser.messages(**condition)] == [received["Body"]]
 
 

@@ -60,6 +60,17 @@ def test_each_id_gets_an_outcome(shell, queue):
     assert jobs.counters() == (2, 0, 0)
 
 
+def test_only_a_search_ignores_case(shell, queue):
+    jobs = queue()
+    for body in ("Order 1", "order 2", "other"):
+        jobs.send(body)
+    delete = ("message", "delete", jobs.name, "--all", "--yes")
+    assert "--search is empty" in shell.error(*delete, "--search", "")
+    assert shell.json(*delete, "--body", "order")["done"] == 1
+    assert shell.json(*delete, "--search", "order")["done"] == 1
+    assert jobs.all_bodies() == ["other"]
+
+
 def test_all_matches_respect_the_filter(shell, queue):
     jobs = queue()
     fill(jobs, 30)

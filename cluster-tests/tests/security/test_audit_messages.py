@@ -52,7 +52,7 @@ def test_a_peek_records_its_search_and_the_messages_that_it_returned(audited):
     first = jobs.send("other", group="a", id="1")["MessageId"]
     found = jobs.send(SECRET, group="a", id="2", MessageAttributes=attributes)["MessageId"]
     browser = Browser(audited, jobs)
-    browser.messages(body=SECRET, **{"attribute.customer": SECRET})
+    browser.messages(body=SECRET, search=SECRET, **{"attribute.customer": SECRET})
     browser.messages(id=first)
     browser.groups()
 
@@ -61,6 +61,7 @@ def test_a_peek_records_its_search_and_the_messages_that_it_returned(audited):
         "state": "all",
         "limit": "1000",
         "body": HIDDEN,
+        "search": HIDDEN,
         "attributeNames": ["customer"],
     }
     assert search["responseElements"] == {"count": 1, "messageIds": [found]}

@@ -64,6 +64,7 @@ def test_a_million_messages(make_node, kind):
     searches = {
         "id": search_seconds(browser, MESSAGES + 1, id=uuid.uuid4()),
         "body": search_seconds(browser, MESSAGES + 1, body="no message has this"),
+        "search": search_seconds(browser, MESSAGES + 1, search="no message has this"),
     }
     print(f"first page in ms: {pages}; whole search in seconds: {searches}")
     assert max(pages.values()) <= FIRST_PAGE_MS_MAX

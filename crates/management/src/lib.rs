@@ -34,8 +34,8 @@ pub use self::administration::{Assumptions, PlacementError, RebalanceForecast, R
 pub use self::administration::{FewerReplicas, Shortcoming, StopAnswer, StopDecision, StopMode};
 pub use self::backup::Backups;
 pub use self::inspection::{
-    DeadLetterSource, GroupOverview, GroupPosition, GroupsOverview, Inspector, MessageAddress,
-    PartitionPlacement, Selection, SelectionResults,
+    DeadLetterSource, GroupOverview, GroupPosition, GroupsOverview, IdStart, Inspector,
+    MessageAddress, PartitionPlacement, Selection, SelectionResults, TextSearch,
 };
 pub use self::monitor::Monitor;
 pub use self::monitor::{QueueMessages, QueueOverview, QueuesOverview};

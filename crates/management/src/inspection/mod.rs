@@ -6,6 +6,7 @@ mod groups;
 mod jobs;
 mod locate;
 mod peek;
+mod search;
 mod selected;
 
 use std::sync::Arc;
@@ -14,6 +15,7 @@ use squorum_node::Gateway;
 
 pub use self::groups::{GroupOverview, GroupPosition, GroupsOverview};
 pub use self::locate::PartitionPlacement;
+pub use self::search::{IdStart, TextSearch};
 pub use self::selected::{DeadLetterSource, MessageAddress, Selection, SelectionResults};
 
 /// Reads from the leaders of a queue's partitions and from the other members.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::Inspector;
+use super::{IdStart, Inspector, TextSearch};
 use memchr::memmem::Finder;
 use squorum_queue::{PeekBounds, PeekSelection, Peeked, PeekedRow, StoredMessage, peek};
 use squorum_store::{StateStore, Store};
@@ -12,7 +12,7 @@ use squorum_types::service::{
 use squorum_types::{MessageId, NodeId};
 use tokio::time::Instant;
 
-use squorum_node::encryption::{DecryptError, has_literal_body, id_and_group};
+use squorum_node::encryption::{DecryptError, id_and_group, literal_body};
 use squorum_node::error::unavailable;
 use squorum_node::operations::TOO_MANY_PEEKS;
 use squorum_node::operations::sequence_number;
@@ -56,7 +56,8 @@ impl Inspector {
         };
         let mut peeked = self.peek_partition(&query).await?;
         // An older leader does not filter by ID.
-        (peeked.messages).retain(|row| has_id(&row.message, query.filter.id));
+        let start = query.filter.id_start.as_deref().and_then(IdStart::parse);
+        (peeked.messages).retain(|row| has_id(&row.message, query.filter.id, start.as_ref()));
         let next = match peeked.next {
             Some(place) => Some(PeekPosition {
                 partition: partition.index,
@@ -127,10 +128,14 @@ impl Inspector {
         } = query.clone();
         let read = move |store: &StateStore, shard| {
             let text = filter.body.as_ref().map(Finder::new);
+            let search = filter.search.as_deref().map(TextSearch::new);
+            let start = filter.id_start.as_deref().and_then(IdStart::parse);
             let selection = PeekSelection {
                 state: filter.state,
                 accepts: &|message| {
-                    has_id(message, filter.id) && may_contain(message, text.as_ref())
+                    has_id(message, filter.id, start.as_ref())
+                        && may_contain(message, text.as_ref())
+                        && may_match(message, search.as_ref())
                 },
             };
             peek(
@@ -197,12 +202,24 @@ pub(super) fn bounds(count_max: usize) -> PeekBounds {
 }
 
 /// Compares the ID of a message, which is possible without decrypting it.
-fn has_id(message: &StoredMessage, wanted: Option<MessageId>) -> bool {
-    wanted.is_none() || id_and_group(message).map(|(id, _)| id) == wanted
+fn has_id(message: &StoredMessage, wanted: Option<MessageId>, start: Option<&IdStart>) -> bool {
+    let id = || id_and_group(message).map(|(id, _)| id);
+    (wanted.is_none() || id() == wanted)
+        && start.is_none_or(|start| id().is_some_and(|id| start.matches(id)))
 }
 
 /// Returns `false` if the body is known not to contain `text`. This saves the leader from sending
 /// most messages to the gateway during a search.
 fn may_contain(message: &StoredMessage, text: Option<&Finder<'_>>) -> bool {
-    text.is_none_or(|text| text.find(&message.envelope).is_some() || !has_literal_body(message))
+    text.is_none_or(|text| {
+        text.find(&message.envelope).is_some() || literal_body(message).is_none()
+    })
+}
+
+/// Like [`may_contain`], for a search that ignores case and escapes.
+fn may_match(message: &StoredMessage, search: Option<&TextSearch>) -> bool {
+    search.is_none_or(|search| {
+        let known = id_and_group(message).zip(literal_body(message));
+        known.is_none_or(|((id, _), body)| search.matches(id, &body))
+    })
 }

@@ -113,13 +113,12 @@ pub fn id_and_sent_at(stored: &StoredMessage) -> Option<(MessageId, Timestamp)> 
     Some((id, Labels::take(&mut fields).sent_at(stored.sent_at)))
 }
 
-/// Returns `true` if the stored envelope contains the body exactly as consumers see it. This is not
-/// the case if the message is encrypted, was published to a topic, or is corrupt.
-pub fn has_literal_body(stored: &StoredMessage) -> bool {
-    let envelope = proto::MessageEnvelope::decode(stored.envelope.clone());
-    envelope.is_ok_and(|it| {
-        it.key_id.is_empty() && it.addressee.is_none() && it.body_md5 != NO_DIGEST[..]
-    })
+/// Returns the body if the stored envelope contains it exactly as consumers see it. This is not the
+/// case if the message is encrypted, was published to a topic, or is corrupt.
+pub fn literal_body(stored: &StoredMessage) -> Option<Bytes> {
+    let it = proto::MessageEnvelope::decode(stored.envelope.clone()).ok()?;
+    let is_literal = it.key_id.is_empty() && it.addressee.is_none() && it.body_md5 != NO_DIGEST[..];
+    is_literal.then_some(it.body)
 }
 
 /// Returns the names of the KMS data keys that encrypt the content and the cause of an envelope.

@@ -34,7 +34,7 @@ use squorum_meta::ClusterId;
 
 pub(crate) use self::causes::encode_cause;
 pub(crate) use self::content::kms_data_keys_of;
-pub use self::content::{DecryptError, has_literal_body, id_and_group, id_and_sent_at};
+pub use self::content::{DecryptError, id_and_group, id_and_sent_at, literal_body};
 use self::data_keys::DataKeys;
 use self::keys::AccountKeyCache;
 pub(crate) use self::keys::MessageKey;

@@ -13,7 +13,7 @@ const POLICY_BYTES_MAX: usize = 64 * 1024;
 
 /// Lowercase names of the fields that are always redacted, because they contain message content or
 /// grant access to it.
-const HIDDEN_NAMES: [&str; 13] = [
+const HIDDEN_NAMES: [&str; 14] = [
     "authorization",
     "body",
     "message",
@@ -26,6 +26,7 @@ const HIDDEN_NAMES: [&str; 13] = [
     "plaintext",
     "receipthandle",
     "samlassertion",
+    "search",
     "subject",
 ];
 

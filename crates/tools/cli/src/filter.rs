@@ -27,9 +27,13 @@ impl StateFilter {
 
 #[derive(Debug, Default, Args)]
 pub(crate) struct ContentFilter {
-    /// Select only messages whose body contains this text
+    /// Select only messages whose body contains exactly this text
     #[arg(long, value_name = "TEXT")]
     pub(crate) body: Option<String>,
+
+    /// Like --body, but ignore case, JSON escapes and the envelope of an SNS notification
+    #[arg(long, value_name = "TEXT")]
+    pub(crate) search: Option<String>,
 
     /// Select only messages that have this message attribute or system attribute (can be repeated)
     #[arg(long = "attribute", value_name = "NAME=VALUE", value_parser = parse_pair)]
@@ -55,6 +59,7 @@ impl ContentFilter {
         let attribute = self.attributes.iter().find(|(_, value)| value.is_empty());
         let flag = match (self.body.as_deref(), attribute) {
             (Some(""), _) => "--body".to_owned(),
+            _ if self.search.as_deref() == Some("") => "--search".to_owned(),
             (_, Some((name, _))) => format!("--attribute {name:?}"),
             _ => return Ok(()),
         };
@@ -66,10 +71,11 @@ impl ContentFilter {
     /// Returns the query parameters for the conditions, each preceded by `&`.
     pub(crate) fn query(&self) -> String {
         let body = self.body.iter().map(|text| ("body".to_owned(), text));
+        let search = self.search.iter().map(|text| ("search".to_owned(), text));
         let attributes = self.attributes.iter();
         let attributes = attributes.map(|(name, value)| (format!("attribute.{name}"), value));
         let cause = self.cause.iter().map(|id| ("cause".to_owned(), id));
-        let all = body.chain(attributes).chain(cause);
+        let all = body.chain(search).chain(attributes).chain(cause);
         all.map(|(name, value)| format!("&{}={}", percent_encode(&name), percent_encode(value)))
             .collect()
     }
@@ -80,9 +86,13 @@ impl ContentFilter {
             .body
             .iter()
             .map(|text| format!("body contains {text:?}"));
+        let search = self
+            .search
+            .iter()
+            .map(|text| format!("a search finds {text:?}"));
         let attributes = self.attributes.iter();
         let attributes = attributes.map(|(name, value)| format!("{name:?} is {value:?}"));
         let cause = self.cause.iter().map(|id| format!("the cause is {id:?}"));
-        body.chain(attributes).chain(cause).collect()
+        body.chain(search).chain(attributes).chain(cause).collect()
     }
 }

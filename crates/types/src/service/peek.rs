@@ -25,6 +25,10 @@ pub struct PeekFilter {
     /// Text that the caller is searching for in the body. The peek skips the messages that are
     /// known not to contain it, so the caller still has to check the returned messages.
     pub body: Option<String>,
+    /// Like `body`, but for a search that ignores case and escapes.
+    pub search: Option<String>,
+    /// The first characters of the ID.
+    pub id_start: Option<String>,
 }
 
 impl From<MessageState> for PeekFilter {

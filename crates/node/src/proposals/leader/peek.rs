@@ -19,7 +19,13 @@ pub struct PeekQuery {
 
 impl From<&PeekQuery> for proto::PeekRequest {
     fn from(query: &PeekQuery) -> proto::PeekRequest {
-        let PeekFilter { state, id, body } = &query.filter;
+        let PeekFilter {
+            state,
+            id,
+            body,
+            search,
+            id_start,
+        } = &query.filter;
         proto::PeekRequest {
             partition: Some(query.partition.into()),
             // An older leader requires a state, and ignores `any_state`.
@@ -29,6 +35,8 @@ impl From<&PeekQuery> for proto::PeekRequest {
             any_state: state.is_none(),
             message_id: id.map(|id| id.0.to_vec().into()).unwrap_or_default(),
             body: body.clone(),
+            search: search.clone(),
+            id_start: id_start.clone(),
         }
     }
 }
@@ -47,6 +55,8 @@ pub fn decode_request(request: &proto::PeekRequest) -> Result<PeekQuery, &'stati
             state: (!request.any_state).then_some(state),
             id,
             body: request.body.clone(),
+            search: request.search.clone(),
+            id_start: request.id_start.clone(),
         },
         from: request.from.map(place).transpose()?,
         count_max: request.count_max as usize,

@@ -26,11 +26,11 @@ pub(super) struct SelectArguments {
 
     /// IDs of the messages, or their first eight characters
     #[arg(value_name = "ID", required_unless_present_any = ["all", "cause"])]
-    #[arg(conflicts_with_all = ["all", "state", "body", "attributes", "cause"])]
+    #[arg(conflicts_with_all = ["all", "state", "body", "search", "attributes", "cause"])]
     pub(super) ids: Vec<String>,
 
-    /// Select all messages that match --state, --body, --attribute and --cause, and ask for
-    /// confirmation. --cause implies this flag.
+    /// Select all messages that match --state, --body, --search, --attribute and --cause, and ask
+    /// for confirmation. --cause implies this flag.
     #[arg(long)]
     pub(super) all: bool,
 

@@ -20,7 +20,7 @@ const SCAN_TIME_MAX: Duration = Duration::from_secs(60);
 
 const EXAMPLES: &str = "\
 Examples:
-  squorum queue peek jobs --state all --body 'order 17'
+  squorum queue peek jobs --state all --search 'order 17'
   squorum queue peek jobs-dead --cause 3f9a1c07b2
   squorum queue peek jobs --id 7dad9613-ce0b-4fb1-8f95-6af628cee6d5 -o json";
 
@@ -51,7 +51,7 @@ pub(super) struct PeekArguments {
 }
 
 impl PeekArguments {
-    /// Returns `--id` if it is only the start of an ID, which the node cannot search for.
+    /// Returns `--id` if it is only the start of an ID, which an older node cannot search for.
     fn short_id(&self) -> Option<IdPrefix> {
         let id = self.id.as_ref()?.parse().ok();
         id.filter(|id: &IdPrefix| id.complete().is_none())
@@ -73,6 +73,7 @@ pub(super) fn run(
         .inspect(admin, |queue| fetch_messages(admin, queue, arguments));
     let is_recent = arguments.id.is_some()
         || arguments.state == Some(StateFilter::All)
+        || arguments.content.search.is_some()
         || arguments.content.cause.is_some();
     let page = page.map_err(|error| match is_recent {
         true => admin.explain_older_node(error),

@@ -22,7 +22,7 @@ use crate::routes::response::json;
 const ATTRIBUTE_NAMES_MAX: usize = 16;
 
 /// Returns the parameters of a valid peek. The values of attributes are left out, and the audit log
-/// hides `body` and `token`.
+/// hides `body`, `search` and `token`.
 pub(in crate::routes) fn search(uri: &Uri, _body: &[u8]) -> Option<Value> {
     let Query(query) = Query::<Vec<(String, String)>>::try_from_uri(uri).ok()?;
     let attributes = PeekRequest::parse(query.clone()).ok()?.filter.attributes;

@@ -11,6 +11,8 @@ use super::causes::group_id;
 pub(super) struct Filter {
     /// Text that must occur in the body.
     pub(super) body: Option<String>,
+    /// The text of a [`squorum_management::TextSearch`].
+    pub(super) search: Option<String>,
     /// The ID of a group of dead letters.
     pub(super) cause: Option<String>,
     /// Names and exact values of message attributes or system attributes. Binary values are
@@ -61,7 +63,7 @@ mod tests {
             attributes: attributes
                 .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
                 .collect(),
-            cause: None,
+            ..Filter::default()
         };
         let message = message(b"order 17 for Ms H\xc3\xa4u\xc3\x9fer");
         let converted = to_message(&message).unwrap();

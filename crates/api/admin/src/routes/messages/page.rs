@@ -1,8 +1,7 @@
 //! Collects one page of peeked messages from the partitions of a queue.
 
 use squorum_admin_api::messages::{MessagesPage, UndecryptableMessage};
-use squorum_management::Inspector;
-use squorum_management::MessageAddress;
+use squorum_management::{Inspector, MessageAddress, TextSearch};
 use squorum_types::service::{
     PeekFilter, PeekPosition, PeekedMessage, QueueInfo, ServiceError, UnreadableMessage,
 };
@@ -24,24 +23,29 @@ pub(super) async fn read(
     queue: &QueueInfo,
     request: &PeekRequest,
 ) -> Result<MessagesPage, RequestError> {
-    let (state, id) = (request.state, request.id);
+    let filter = PeekFilter {
+        state: request.state,
+        id: request.id,
+        id_start: request.id_start.clone(),
+        body: request.filter.body.clone(),
+        search: request.filter.search.clone(),
+    };
     let mut position = request.start(queue)?;
     let mut builder = PageBuilder {
         request,
         queue,
+        search: filter.search.as_deref().map(TextSearch::new),
         page: MessagesPage::default(),
         bytes: 0,
         mismatches: 0,
     };
     let deadline = Instant::now() + request.time_limit;
     let next = loop {
-        let body = request.filter.body.clone();
-        let filter = PeekFilter { state, id, body };
         let page = inspector
-            .peek(queue, filter, position, builder.batch_size())
+            .peek(queue, filter.clone(), position, builder.batch_size())
             .await?;
         // No other message has the same ID, so there is no need to search further.
-        let is_found = id.is_some() && page.messages.len() + page.unreadable.len() > 0;
+        let is_found = filter.id.is_some() && page.messages.len() + page.unreadable.len() > 0;
         builder.page.scanned += page.scanned;
         let rest = builder.add(&page.messages)?;
         builder.add_unreadable(page.unreadable, rest);
@@ -69,6 +73,7 @@ fn encode_position(queue: &QueueInfo, position: PeekPosition) -> Option<String> 
 struct PageBuilder<'a> {
     request: &'a PeekRequest,
     queue: &'a QueueInfo,
+    search: Option<TextSearch>,
     page: MessagesPage,
     bytes: usize,
     /// Number of messages that were fetched from a leader but did not match the filter.
@@ -123,7 +128,9 @@ impl PageBuilder<'_> {
 
     fn add_if_matching(&mut self, message: &PeekedMessage) -> Result<bool, ServiceError> {
         let filter = &self.request.filter;
-        if !filter.matches_body(message) || !filter.matches_cause(message) {
+        let is_found =
+            (self.search.as_ref()).is_none_or(|it| it.matches(message.id, &message.body));
+        if !is_found || !filter.matches_body(message) || !filter.matches_cause(message) {
             return Ok(false);
         }
         let mut converted = to_message(message).map_err(|error| ServiceError::Internal {

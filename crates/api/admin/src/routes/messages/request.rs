@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use squorum_admin_api::messages::{LIMIT, LIMIT_DEFAULT, TIME_LIMIT_MS};
+use squorum_management::IdStart;
 use squorum_types::service::{MessageState, PeekPosition, QueueInfo};
 use squorum_types::{MessageId, Region};
 
@@ -16,6 +17,8 @@ pub(super) struct PeekRequest {
     /// The state of the messages, or `None` for any state.
     pub(super) state: Option<MessageState>,
     pub(super) id: Option<MessageId>,
+    /// The first characters of the ID, if it is not complete.
+    pub(super) id_start: Option<String>,
     pub(super) limit: usize,
     pub(super) time_limit: Duration,
     pub(super) token: Option<Token>,
@@ -30,6 +33,7 @@ impl PeekRequest {
         let mut request = PeekRequest {
             state: (!has_id).then_some(MessageState::Visible),
             id: None,
+            id_start: None,
             limit: LIMIT_DEFAULT,
             time_limit: Duration::from_millis(*TIME_LIMIT_MS.end()),
             token: None,
@@ -76,7 +80,10 @@ impl PeekRequest {
                 }
             }
             "id" => {
-                self.id = Some(parse_id(&value).ok_or("id must be a message ID, which is a UUID")?)
+                IdStart::parse(&value)
+                    .ok_or("id must be a message ID, or at least its first eight characters")?;
+                self.id = parse_id(&value);
+                self.id_start = self.id.is_none().then_some(value);
             }
             "limit" => {
                 let limit = value.parse().ok().filter(|limit| LIMIT.contains(limit));
@@ -96,6 +103,7 @@ impl PeekRequest {
                 return Err("cause must be an ID that `squorum queue causes` lists".to_owned());
             }
             "body" => self.filter.body = Some(value),
+            "search" => self.filter.search = Some(value),
             _ => match parameter.strip_prefix("attribute.") {
                 Some(name) => self.filter.attributes.push((name.to_owned(), value)),
                 None => return Err(format!("unknown parameter {parameter}")),
@@ -149,7 +157,7 @@ mod tests {
             Filter {
                 body: Some("a b".to_owned()),
                 attributes: attributes.to_vec(),
-                cause: None,
+                ..Filter::default()
             }
         );
         for invalid in [
