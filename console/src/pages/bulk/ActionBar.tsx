@@ -1,70 +1,103 @@
-import { count } from "../../lib/format";
+import { count, plural } from "../../lib/format";
+import { arnOf } from "../../lib/resource";
 import { Button } from "../../ui/Button";
-import { openDialog } from "../../ui/Dialog";
+import { ErrorNotice, openDialog } from "../../ui/Dialog";
+import { notify } from "../../ui/Toasts";
 import { isFiltered } from "../messages/filter";
 import { reloadMessages } from "../messages/useSearch";
 import { type BulkAction, BulkDialog } from "./BulkDialog";
-import { DELETE, ExportForm, exportMessages, REDRIVE, ReleaseForm } from "./forms";
+import { sourceOf } from "./destination";
+import { ExportForm } from "./ExportForm";
+import { exportMessages } from "./exported";
+import { DELETE, REDRIVE, ReleaseForm } from "./forms";
+import { needsOf } from "./needs";
 import { ResendForm } from "./ResendForm";
-import type { Target } from "./target";
+import type { Matches, Target } from "./target";
+import type { Selection } from "./useSelection";
+
+function Actions({ target, matches }: { target: Target; matches: Matches }) {
+  const { queue } = target;
+  const { messages } = matches;
+  const disabled = messages.length === 0;
+  const open = (action: BulkAction) => () =>
+    openDialog(<BulkDialog target={target} selected={matches} action={action} />);
+  const exportListed = () => {
+    exportMessages(queue, messages);
+    notify(`Exported ${plural(messages.length, "message")}.`);
+  };
+  return (
+    <div class="actions end">
+      <Button icon="redrive" disabled={disabled} needs={needsOf(queue, "redrive")} onClick={open(REDRIVE)}>
+        Redrive
+      </Button>
+      <Button
+        icon="unlock"
+        disabled={disabled}
+        needs={needsOf(queue, "release")}
+        onClick={open({ title: "Release messages", Form: ReleaseForm })}
+      >
+        Release
+      </Button>
+      <Button
+        icon="edit"
+        disabled={disabled}
+        needs={[arnOf("sqs", sourceOf(messages[0], queue)), "sqs:SendMessage"]}
+        onClick={open({ title: "Edit and resend", Form: ResendForm, needsContent: true, isWide: true })}
+      >
+        Edit and resend
+      </Button>
+      <Button
+        icon="download"
+        disabled={disabled}
+        onClick={matches.isAll ? open({ title: "Export messages", Form: ExportForm }) : exportListed}
+      >
+        Export
+      </Button>
+      <Button
+        icon="trash"
+        kind="danger"
+        disabled={disabled}
+        needs={needsOf(queue, "delete")}
+        onClick={open(DELETE)}
+      >
+        Delete
+      </Button>
+      <Button icon="refresh" label="Refresh" onClick={reloadMessages} />
+    </div>
+  );
+}
 
 interface Props {
   target: Target;
+  selection: Selection;
   /** Whether the search form differs from the filter of the listed messages. */
   isUnapplied: boolean;
   canSelectAll: boolean;
-  onSelectAll: () => void;
 }
 
-export function ActionBar({ target, isUnapplied, canSelectAll, onSelectAll }: Props) {
-  const { queue, messages } = target;
-  const noun = isFiltered(target.filter) ? "matches" : "messages";
-  const disabled = messages?.length === 0;
-  const open = (action: BulkAction) => () => openDialog(<BulkDialog target={target} action={action} />);
-  const onExport = messages
-    ? () => exportMessages(queue, messages)
-    : open({ title: "Export messages", Form: ExportForm, needsContent: true });
+export function ActionBar({ target, selection, isUnapplied, canSelectAll }: Props) {
+  const { matches, found } = selection;
+  const total = matches.messages.length;
+  const isAll = matches.isAll || found !== undefined;
   return (
-    <div class={`toolbar action-bar ${disabled ? "" : "active"}`}>
+    <div class={`toolbar action-bar ${total ? "active" : ""}`}>
       <span role="status">
-        {disabled ? (
-          <span class="muted">Browsing does not receive messages.</span>
+        {found !== undefined ? (
+          `Selecting: ${count(found)} found…`
+        ) : total || isAll ? (
+          <b>{`${matches.isTruncated ? "The first " : ""}${count(total)} selected`}</b>
         ) : (
-          <b>{messages ? `${count(messages.length)} selected` : `All ${noun} selected`}</b>
+          <span class="muted">Browsing does not receive messages.</span>
         )}
       </span>
       {isUnapplied && <span>Press Search to apply the changed filter.</span>}
-      {canSelectAll && !isUnapplied && (
-        <button type="button" class="link" onClick={onSelectAll}>
-          Select all {noun}
+      {(canSelectAll || isAll) && !isUnapplied && (
+        <button type="button" class="link" onClick={isAll ? () => selection.select([]) : selection.selectAll}>
+          {isAll ? "Clear the selection" : `Select all ${isFiltered(target.filter) ? "matches" : "messages"}`}
         </button>
       )}
-      <div class="actions end">
-        <Button icon="redrive" disabled={disabled} onClick={open(REDRIVE)}>
-          Redrive
-        </Button>
-        <Button
-          icon="unlock"
-          disabled={disabled}
-          onClick={open({ title: "Release messages", Form: ReleaseForm })}
-        >
-          Release
-        </Button>
-        <Button
-          icon="edit"
-          disabled={disabled}
-          onClick={open({ title: "Edit and resend", Form: ResendForm, needsContent: true, isWide: true })}
-        >
-          Edit and resend
-        </Button>
-        <Button icon="download" disabled={disabled} onClick={onExport}>
-          Export
-        </Button>
-        <Button icon="trash" kind="danger" disabled={disabled} onClick={open(DELETE)}>
-          Delete
-        </Button>
-        <Button icon="refresh" label="Refresh" onClick={reloadMessages} />
-      </div>
+      <ErrorNotice error={selection.error} />
+      <Actions target={target} matches={matches} />
     </div>
   );
 }

@@ -1,9 +1,8 @@
 // The steps that every action on messages shares: find the matches, confirm, and show the progress.
 import type { ComponentChildren, ComponentType } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Message } from "../../api/types";
 import { count, plural } from "../../lib/format";
-import type { Resource } from "../../lib/resource";
 import { Button } from "../../ui/Button";
 import { closeDialog, Dialog, ErrorNotice } from "../../ui/Dialog";
 import { Facts, Notice } from "../../ui/parts";
@@ -13,13 +12,15 @@ import { Named } from "../queue/destructive";
 import { JobProgress } from "./JobProgress";
 import type { Job } from "./jobs";
 import type { Plan } from "./tally";
-import { collect, type Matches, type Target } from "./target";
+import { collect, type Matches, type OnProgress, readPart, type Target } from "./target";
 
 export interface FormProps {
-  queue: Resource;
+  target: Target;
   messages: Message[];
   /** States the queue, the filter and the count. Every form must show it. */
   scope: ComponentChildren;
+  /** Aborted when the dialog closes. */
+  signal: AbortSignal;
   /** Replaces the form with the job's progress. */
   start: (job: Job, verb: string, plan?: Partial<Plan>) => "stay";
 }
@@ -32,29 +33,27 @@ export interface BulkAction {
 }
 
 function Collecting({
-  target,
-  needsContent,
+  depth,
+  load,
   onDone,
 }: {
-  target: Target;
-  needsContent: boolean;
+  depth: number;
+  load: (onProgress: OnProgress) => Promise<Matches>;
   onDone: (matches: Matches) => void;
 }) {
   const [[found, scanned], setProgress] = useState([0, 0]);
   const [error, setError] = useState<unknown>();
   const [isEmpty, setEmpty] = useState(false);
   useEffect(() => {
-    const controller = new AbortController();
-    collect(target, needsContent, controller.signal, (...progress) => setProgress(progress)).then(
+    load((...progress) => setProgress(progress)).then(
       (matches) => (matches.messages.length ? onDone(matches) : setEmpty(true)),
       setError,
     );
-    return () => controller.abort();
-  }, [target, needsContent, onDone]);
+  }, []);
   return (
     <>
       <div class="dialog-body">
-        <progress aria-label="Search progress" max={Math.max(1, target.depth, scanned)} value={scanned} />
+        <progress aria-label="Search progress" max={Math.max(1, depth, scanned)} value={scanned} />
         <p role="status">
           {isEmpty
             ? "No messages were found."
@@ -69,63 +68,88 @@ function Collecting({
   );
 }
 
-function extent(target: Target, { messages, isTruncated, unreadable }: Matches): string {
+function extent(target: Target, { messages, isAll, isTruncated, unreadable }: Matches): string {
   const total = messages.length;
-  if (target.messages) return `${count(total)} selected`;
+  if (!isAll) return `${count(total)} selected`;
   if (isFiltered(target.filter)) return `${count(total)} matching`;
   if (unreadable) return `${plural(total, "readable message")} in the queue`;
-  if (total === 1) return "the only message in the queue";
-  return `${isTruncated ? "the first" : "all"} ${count(total)} messages in the queue`;
+  if (isTruncated) return `the first ${count(total)} messages in the queue`;
+  return `${total === 1 ? "the only message" : `all ${count(total)} messages`} in the queue when selected`;
 }
 
-export function BulkDialog({ target, action }: { target: Target; action: BulkAction }) {
-  const [matches, setMatches] = useState<Matches | null>(
-    target.messages && { messages: target.messages, isTruncated: false, unreadable: 0 },
-  );
-  const [running, setRunning] = useState<{ job: Job; plan: Plan }>();
-  const total = matches?.messages.length ?? 0;
-  const start = (job: Job, verb: string, plan?: Partial<Plan>) => {
-    setRunning({ job, plan: { verb, total, ...plan } });
-    return "stay" as const;
-  };
+function Scope({ target, matches }: { target: Target; matches: Matches }) {
+  const { messages, unreadable = 0, missing = 0 } = matches;
   const hasCause = target.filter.cause !== "";
-  const scope = matches && (
+  return (
     <>
       <div class="scope">
         <Facts
           items={[
             ["Queue", <Named key="queue" resource={target.queue} />],
-            [
-              "Cause",
-              hasCause && matches.messages[0] && (
-                <CauseOf key="cause" message={matches.messages[0]} isGroup />
-              ),
-            ],
+            ["Cause", hasCause && messages[0] && <CauseOf key="cause" message={messages[0]} isGroup />],
             ["Filter", describe({ ...target.filter, cause: "" })],
             ["Messages", extent(target, matches)],
           ]}
         />
       </div>
-      {matches.unreadable > 0 && (
+      {unreadable > 0 && (
         <Notice tone="warning">
-          {plural(matches.unreadable, "message")} could not be decrypted and will be left unchanged.
+          {plural(unreadable, "message")} could not be decrypted and will be left unchanged.
+        </Notice>
+      )}
+      {missing > 0 && (
+        <Notice tone="warning">
+          {plural(missing, "selected message is", "selected messages are")} no longer in the queue.
         </Notice>
       )}
       {matches.isTruncated && (
         <Notice tone="warning">
-          One action can handle only the first {count(total)} messages. The queue may contain more.
+          One action can handle only the first {count(messages.length)} messages. The queue contains more.
         </Notice>
       )}
     </>
   );
+}
+
+/** Without `selected`, the dialog selects all messages that match the filter. */
+export function BulkDialog({
+  target,
+  selected,
+  action,
+}: {
+  target: Target;
+  selected?: Matches;
+  action: BulkAction;
+}) {
+  const [matches, setMatches] = useState(action.needsContent && selected?.isAll ? undefined : selected);
+  const [running, setRunning] = useState<{ job: Job; plan: Plan }>();
+  const controller = useMemo(() => new AbortController(), []);
+  useEffect(() => () => controller.abort(), []);
+  const { signal } = controller;
+  const load = async (onProgress: OnProgress): Promise<Matches> => {
+    if (!selected) return collect(target, signal, onProgress);
+    const { messages, token } = await readPart(target, selected.messages, signal, onProgress);
+    const rest = token ? { isTruncated: true } : { missing: selected.messages.length - messages.length };
+    return { ...selected, messages, ...rest };
+  };
+  const start = (job: Job, verb: string, plan?: Partial<Plan>) => {
+    setRunning({ job, plan: { verb, total: matches?.messages.length ?? 0, ...plan } });
+    return "stay" as const;
+  };
   return (
-    <Dialog title={action.title} isWide={action.isWide && !running}>
+    <Dialog title={action.title} isWide={action.isWide}>
       {running ? (
         <JobProgress {...running} />
       ) : matches ? (
-        <action.Form queue={target.queue} messages={matches.messages} scope={scope} start={start} />
+        <action.Form
+          target={target}
+          messages={matches.messages}
+          scope={<Scope target={target} matches={matches} />}
+          signal={signal}
+          start={start}
+        />
       ) : (
-        <Collecting target={target} needsContent={action.needsContent ?? false} onDone={setMatches} />
+        <Collecting depth={target.depth} load={load} onDone={setMatches} />
       )}
     </Dialog>
   );

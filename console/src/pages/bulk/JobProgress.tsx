@@ -1,32 +1,66 @@
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { count, plural } from "../../lib/format";
 import { refreshAll } from "../../lib/poll";
 import { Button } from "../../ui/Button";
 import { closeDialog, ErrorNotice } from "../../ui/Dialog";
 import { Notice } from "../../ui/parts";
 import { Prose } from "../../ui/Text";
+import { notify } from "../../ui/Toasts";
 import { reloadMessages } from "../messages/useSearch";
 import type { Job } from "./jobs";
 import { EMPTY_TALLY, type Plan, record, summarize } from "./tally";
 
-/** Runs a job and shows its progress. Closing the dialog stops the job. */
-export function JobProgress({ job, plan }: { job: Job; plan: Plan }) {
+/** Escape stops the job and leaves its result on screen. If the dialog disappears, a toast reports it. */
+function useJob(job: Job, plan: Plan) {
   const controller = useMemo(() => new AbortController(), []);
   const [tally, setTally] = useState(EMPTY_TALLY);
-  const [end, setEnd] = useState<{ error?: unknown }>();
-  useEffect(() => {
-    job(controller.signal, (...result) => setTally((previous) => record(previous, ...result)))
-      .then(
-        () => setEnd({}),
-        (error) => setEnd({ error }),
-      )
-      .finally(() => {
-        reloadMessages();
-        refreshAll();
-      });
-    return () => controller.abort();
-  }, [job, controller]);
-  const { done, handled, reasons } = tally;
+  const [end, setEnd] = useState<{ summary: string; error?: unknown }>();
+  const [isStopping, setStopping] = useState(false);
+  const stop = () => {
+    controller.abort();
+    setStopping(true);
+  };
+  useLayoutEffect(() => {
+    let [latest, isShown] = [EMPTY_TALLY, true];
+    const listeners = new AbortController();
+    const onKeyDown = (event: KeyboardEvent) => {
+      if (event.key !== "Escape") return;
+      event.preventDefault();
+      stop();
+    };
+    addEventListener("keydown", onKeyDown, { signal: listeners.signal });
+    addEventListener("beforeunload", (event) => event.preventDefault(), { signal: listeners.signal });
+    const finish = (error?: unknown) => {
+      listeners.abort();
+      const summary = summarize(plan, latest, controller.signal.aborted);
+      if (isShown) setEnd({ summary, error: error === controller.signal.reason ? undefined : error });
+      else notify(summary);
+      reloadMessages();
+      refreshAll();
+    };
+    job(controller.signal, (...result) => {
+      latest = record(latest, ...result);
+      setTally(latest);
+    }).then(() => finish(), finish);
+    return () => {
+      isShown = false;
+      listeners.abort();
+      controller.abort();
+    };
+  }, []);
+  return { tally, end, isStopping, stop };
+}
+
+interface Props {
+  job: Job;
+  plan: Plan;
+  /** Offered if some messages remain after the job has ended. */
+  onBack?: () => void;
+}
+
+export function JobProgress({ job, plan, onBack }: Props) {
+  const { tally, end, isStopping, stop } = useJob(job, plan);
+  const { done, onlySent, handled, reasons } = tally;
   const { total } = plan;
   return (
     <>
@@ -34,16 +68,11 @@ export function JobProgress({ job, plan }: { job: Job; plan: Plan }) {
         <progress aria-label="Progress" max={total} value={handled} />
         <div role="status">
           {end ? (
-            <Notice tone={done === total ? "good" : "warning"}>
-              {summarize(plan, tally)}
-              {handled < total &&
-                (controller.signal.aborted
-                  ? " The action was cancelled."
-                  : " The action stopped at the first failure.")}
-            </Notice>
+            <Notice tone={done === total ? "good" : "warning"}>{end.summary}</Notice>
           ) : (
             <p>
               Processed {count(handled)} of {plural(total, "message")}…
+              {isStopping && " The action stops after the current request."}
             </p>
           )}
         </div>
@@ -65,7 +94,8 @@ export function JobProgress({ job, plan }: { job: Job; plan: Plan }) {
         <ErrorNotice error={end?.error} />
       </div>
       <div class="dialog-footer">
-        <Button kind={end && "primary"} onClick={end ? closeDialog : () => controller.abort()}>
+        {end && onBack && done + onlySent < total && <Button onClick={onBack}>Back to the form</Button>}
+        <Button key="end" kind={end && "primary"} onClick={end ? closeDialog : stop}>
           {end ? "Close" : "Cancel"}
         </Button>
       </div>

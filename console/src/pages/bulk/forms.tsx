@@ -1,17 +1,17 @@
-// The confirmations for deleting, releasing, redriving and exporting messages.
-import { useState } from "preact/hooks";
+// The confirmations for deleting, releasing and redriving messages.
+import { useMemo, useState } from "preact/hooks";
 import { admin } from "../../api/admin";
 import type { Message } from "../../api/types";
-import { download, exportJson } from "../../lib/export";
-import { plural } from "../../lib/format";
+import { count, plural } from "../../lib/format";
 import { ONCE, usePoll } from "../../lib/poll";
-import { arnOf, isFifo, type Resource, resolveQueue } from "../../lib/resource";
+import { arnOf, isFifo, resolveQueue } from "../../lib/resource";
 import { DialogForm } from "../../ui/Dialog";
 import { Check } from "../../ui/form";
 import { Notice } from "../../ui/parts";
-import { notify } from "../../ui/Toasts";
 import { QueueField } from "../queues/QueueField";
 import type { BulkAction, FormProps } from "./BulkDialog";
+import { checkRedrive, sourceOf } from "./destination";
+import { splitByExport } from "./exported";
 import { actionJob } from "./jobs";
 
 const FIFO_RULE = "In a FIFO queue, a message is skipped if an earlier message of its group remains.";
@@ -34,22 +34,35 @@ function useInFlightOption(messages: Message[]) {
   return [{ include_in_flight }, control] as const;
 }
 
-function DeleteForm({ queue, messages, scope, start }: FormProps) {
+function DeleteForm({ target: { queue }, messages: selected, scope, start }: FormProps) {
+  const split = useMemo(() => splitByExport(selected), [selected]);
+  const [includesOthers, setIncludesOthers] = useState(false);
+  const messages = split && !includesOthers ? split.exported : selected;
   const [options, control] = useInFlightOption(messages);
   return (
     <DialogForm
       submit={`Delete ${plural(messages.length, "message")}`}
       confirmName={queue.name}
-      onSubmit={async () => start(actionJob(queue, "delete", messages, options), "Deleted")}
+      onSubmit={async () =>
+        start(actionJob(queue, "delete", messages, options), "Deleted", { total: messages.length })
+      }
     >
       <p>Deleted messages cannot be recovered.</p>
       {scope}
+      {split && (
+        <Check
+          label={`Also delete the ${plural(split.others.length, "message")} that you have not exported`}
+          hint={`Your exports contain only ${count(split.exported.length)} of the selected messages.`}
+          value={includesOthers}
+          onChange={setIncludesOthers}
+        />
+      )}
       {control}
     </DialogForm>
   );
 }
 
-export function ReleaseForm({ queue, messages, scope, start }: FormProps) {
+export function ReleaseForm({ target: { queue }, messages, scope, start }: FormProps) {
   const held = messages.filter((message) => message.State === "in-flight");
   const others = messages.length - held.length;
   return (
@@ -73,23 +86,25 @@ export function ReleaseForm({ queue, messages, scope, start }: FormProps) {
   );
 }
 
-function RedriveForm({ queue, messages, scope, start }: FormProps) {
+function RedriveForm({ target: { queue }, messages, scope, start }: FormProps) {
   const [options, control] = useInFlightOption(messages);
   const [name, setName] = useState("");
   // A subscription's dead letter has no attribute that names its source.
   const links = usePoll((signal) => admin.links(queue, signal), ONCE).data;
   const hasSubscriptions = Boolean(links?.dead_letter_subscriptions?.length);
+  const source = messages[0]?.Attributes.DeadLetterQueueSourceArn;
+  const hasOneSource = source && messages.every((it) => it.Attributes.DeadLetterQueueSourceArn === source);
   const hasSource =
     hasSubscriptions ||
     messages.some((message) => message.Attributes.DeadLetterQueueSourceArn || message.Cause);
-  const destination = name.trim() ? arnOf("sqs", resolveQueue(name, queue)) : undefined;
+  const submit = async () => {
+    const chosen = name.trim() ? resolveQueue(name, queue) : undefined;
+    if (chosen || hasOneSource) await checkRedrive(queue, chosen ?? sourceOf(messages[0], queue));
+    const destination = chosen && arnOf("sqs", chosen);
+    return start(actionJob(queue, "redrive", messages, { ...options, destination }), "Redrove");
+  };
   return (
-    <DialogForm
-      submit={`Redrive ${plural(messages.length, "message")}`}
-      onSubmit={async () =>
-        start(actionJob(queue, "redrive", messages, { ...options, destination }), "Redrove")
-      }
-    >
+    <DialogForm submit={`Redrive ${plural(messages.length, "message")}`} onSubmit={submit}>
       <p>Each message is moved out of this queue exactly once. {isFifo(queue) && FIFO_RULE}</p>
       {scope}
       <QueueField
@@ -112,20 +127,3 @@ function RedriveForm({ queue, messages, scope, start }: FormProps) {
 
 export const DELETE: BulkAction = { title: "Delete messages", Form: DeleteForm };
 export const REDRIVE: BulkAction = { title: "Redrive messages", Form: RedriveForm };
-
-export function exportMessages(queue: Resource, messages: Message[]): void {
-  download(`${queue.name}-messages.json`, exportJson({ Messages: messages }));
-  notify(`Exported ${plural(messages.length, "message")}.`);
-}
-
-export function ExportForm({ queue, messages, scope }: FormProps) {
-  return (
-    <DialogForm
-      submit={`Export ${plural(messages.length, "message")}`}
-      onSubmit={async () => exportMessages(queue, messages)}
-    >
-      <p>The JSON file contains each message's body and attributes. The messages remain in the queue.</p>
-      {scope}
-    </DialogForm>
-  );
-}

@@ -6,6 +6,7 @@ import type { Resource } from "../../lib/resource";
 import { ATTEMPTS_MAX, pause, retrying } from "../../lib/retry";
 
 const POSITIONS_MAX = 100;
+const UNCONFIRMED = "The node did not confirm the result. It is safe to repeat the action.";
 
 /** Records the result for one message: null if it succeeded, or else a sentence that says why not. */
 export type Report = (problem: string | null, details?: Details) => void;
@@ -14,6 +15,8 @@ interface Details {
   id?: string;
   /** Whether the copy was sent, so that the problem concerns only the deletion of the original. */
   isSent?: boolean;
+  /** Whether the action may have taken effect nevertheless. */
+  isUnknown?: boolean;
 }
 /** A job stops between requests when the signal is aborted, so that its count stays accurate. */
 export type Job = (signal: AbortSignal, report: Report) => Promise<void>;
@@ -37,7 +40,7 @@ export async function actOnBatch(
   const unconfirmed = new Set<Message["Position"]>();
   const request = () =>
     admin.act(queue, action, { ...options, positions }).catch((cause) => {
-      if (toError(cause).isOutage) for (const position of positions) unconfirmed.add(position);
+      if (toError(cause).isUncertain) for (const position of positions) unconfirmed.add(position);
       throw cause;
     });
   const repeated = action === "release" ? "not-in-flight" : "not-found";
@@ -45,7 +48,11 @@ export async function actOnBatch(
     outcome === "done" || (outcome === repeated && unconfirmed.has(position));
 
   for (let attempt = 1; positions.length > 0; attempt++) {
-    const { results } = await retrying(request, signal);
+    const { results } = await retrying(request, signal).catch((cause) => {
+      for (const position of positions)
+        if (unconfirmed.has(position)) report(UNCONFIRMED, { isUnknown: true });
+      throw cause;
+    });
     const isLast = attempt >= ATTEMPTS_MAX || signal.aborted;
     // The rest of a FIFO group cannot proceed until the message before it has been settled.
     const hasRetry = !isLast && results.some(({ outcome }) => outcome === "retry");
@@ -53,7 +60,10 @@ export async function actOnBatch(
       hasRetry && (outcome === "retry" || outcome === "not-first-in-group");
     for (const result of results) {
       if (result.outcome === "retry") unconfirmed.add(result.position);
-      if (!isOpen(result)) report(isDone(result) ? null : (result.reason ?? result.outcome));
+      if (isOpen(result)) continue;
+      report(isDone(result) ? null : (result.reason ?? result.outcome), {
+        isUnknown: result.outcome === "retry",
+      });
     }
     positions = results.filter(isOpen).map(({ position }) => position);
     if (hasRetry) await pause();

@@ -4,11 +4,14 @@ import { toError } from "../../api/errors";
 import type { Message } from "../../api/types";
 import { sentence } from "../../lib/format";
 import { isFifo, type Resource } from "../../lib/resource";
+import { mayHaveBeenSent, withOwnId } from "../messages/deduplication";
 import { type Draft, sendInput } from "../messages/draft";
 import { actOnBatch, type Job } from "./jobs";
+import { findMissing, type Target } from "./target";
 
 /** The errors that concern one message, as opposed to the queue, the caller or the cluster. */
 const INVALID_MESSAGE = /^(InvalidParameterValue|InvalidMessageContents|Missing\w*Parameter)/;
+const RECHECK_MS = 2000;
 
 export interface Copy {
   original: Message;
@@ -16,19 +19,27 @@ export interface Copy {
   destination: Resource;
 }
 
-/** Returns null if the copy was stored, or else the reason why it is invalid. Other failures are thrown. */
-async function send({ original, draft, destination }: Copy): Promise<string | null> {
-  if (original.Body == null) return "The body is not valid UTF-8, so it cannot be sent through the SQS API.";
-  if (draft.body === "") return "The body would be empty.";
+export async function sendCopy({ original, draft, destination }: Copy): Promise<void> {
   const trace = original.Attributes.AWSTraceHeader;
-  try {
-    await onQueue(destination, "SendMessage", {
-      // A FIFO queue reports success for a duplicate that it discards, so only a new ID is safe.
-      ...sendInput({ ...draft, deduplicationId: "" }, isFifo(destination)),
+  // A FIFO queue reports success for a duplicate that it discards, so a copy needs an ID of its own.
+  await withOwnId([original.Position, destination, draft], (id) =>
+    onQueue(destination, "SendMessage", {
+      ...sendInput(draft),
+      MessageDeduplicationId: isFifo(destination) ? id : undefined,
       MessageSystemAttributes: trace
         ? { AWSTraceHeader: { DataType: "String", StringValue: trace } }
         : undefined,
-    });
+    }),
+  );
+}
+
+/** Returns null if the copy was stored, or else the reason why it is invalid. Other failures are thrown. */
+async function sendIfValid(copy: Copy): Promise<string | null> {
+  if (copy.original.Body == null)
+    return "The body is not valid UTF-8, so it cannot be sent through the SQS API.";
+  if (copy.draft.body === "") return "The body would be empty.";
+  try {
+    await sendCopy(copy);
     return null;
   } catch (cause) {
     const { code, status, message } = toError(cause);
@@ -48,21 +59,54 @@ async function remove(queue: Resource, original: Message, signal: AbortSignal): 
   return problem;
 }
 
+/** Returns a function that repeats the form's check of the originals, for at most a fifth of the time. */
+function watchOriginals(target: Target, copies: Copy[], signal: AbortSignal) {
+  let missing = new Set<Message["Position"]>();
+  let dueMs = Date.now() + RECHECK_MS;
+  return async (index: number) => {
+    const startMs = Date.now();
+    if (startMs >= dueMs) {
+      const originals = copies.slice(index).map((copy) => copy.original);
+      missing = await findMissing(target, originals, signal);
+      dueMs = Date.now() + Math.max(RECHECK_MS, 4 * (Date.now() - startMs));
+    }
+    return missing.has(copies[index]?.original.Position);
+  };
+}
+
 /**
  * An original is deleted only after its copy has been stored. An invalid copy is skipped. Any other failure
  * ends the job, because continuing without deleting the originals would duplicate every message.
+ * `sent` holds the originals whose copies have been stored, and the job adds to it.
  */
-export function resendJob(queue: Resource, copies: Copy[], deletesOriginals: boolean): Job {
+export function resendJob(
+  target: Target,
+  copies: Copy[],
+  { deletesOriginals, hasOriginals }: { deletesOriginals: boolean; hasOriginals: boolean },
+  sent: Set<Message>,
+): Job {
   return async (signal, report) => {
-    for (const copy of copies) {
-      if (signal.aborted) return;
+    const isMissing = watchOriginals(target, copies, signal);
+    for (const [index, copy] of copies.entries()) {
       const id = copy.original.MessageId;
-      const invalid = await send(copy);
-      if (invalid) {
-        report(`Skipped and left unchanged. ${invalid}`, { id });
+      if (hasOriginals && (await isMissing(index))) {
+        report("Skipped, because the original has left the queue.", { id });
         continue;
       }
-      const problem = deletesOriginals ? await remove(queue, copy.original, signal) : null;
+      if (signal.aborted) return;
+      try {
+        const invalid = sent.has(copy.original) ? null : await sendIfValid(copy);
+        if (invalid) {
+          report(`Skipped and left unchanged. ${invalid}`, { id });
+          continue;
+        }
+      } catch (cause) {
+        const { isUncertain, message } = toError(cause);
+        if (!isUncertain) throw cause;
+        return report(`${sentence(message)} ${mayHaveBeenSent(copy.destination)}`, { id, isUnknown: true });
+      }
+      sent.add(copy.original);
+      const problem = deletesOriginals ? await remove(target.queue, copy.original, signal) : null;
       report(problem && `The copy was sent, but deleting the original failed. ${problem}`, {
         id,
         isSent: true,

@@ -17,10 +17,12 @@ export interface Tally {
   done: number;
   /** The number of copies that were sent although their originals were not deleted. */
   onlySent: number;
+  /** The number of messages for which the action may or may not have taken effect. */
+  unknown: number;
   reasons: Map<string, { times: number; ids: string[] }>;
 }
 
-export const EMPTY_TALLY: Tally = { handled: 0, done: 0, onlySent: 0, reasons: new Map() };
+export const EMPTY_TALLY: Tally = { handled: 0, done: 0, onlySent: 0, unknown: 0, reasons: new Map() };
 
 export function record(tally: Tally, ...[problem, details]: Parameters<Report>): Tally {
   const { reasons } = tally;
@@ -33,13 +35,26 @@ export function record(tally: Tally, ...[problem, details]: Parameters<Report>):
     ...tally,
     handled,
     onlySent: tally.onlySent + (details?.isSent ? 1 : 0),
+    unknown: tally.unknown + (details?.isUnknown ? 1 : 0),
     reasons: new Map(reasons).set(reason, { times: times + 1, ids: named }),
   };
 }
 
-export function summarize({ verb, total, deletesOriginals }: Plan, { done, onlySent }: Tally): string {
+export function summarize(
+  { verb, total, deletesOriginals }: Plan,
+  tally: Tally,
+  isCancelled: boolean,
+): string {
+  const { done, onlySent, unknown, handled } = tally;
   const share = (part: number, noun: string) =>
     `${part === total ? "" : `${count(part)} of `}${plural(total, noun)}`;
-  const headline = `${verb} ${share(done + onlySent, "message")}.`;
-  return deletesOriginals ? `${headline} Deleted ${share(done, "original")}.` : headline;
+  return [
+    `${verb} ${unknown ? "at least " : ""}${share(done + onlySent, "message")}.`,
+    deletesOriginals && `Deleted ${share(done, "original")}.`,
+    unknown && `The result for ${plural(unknown, "message")} is unknown.`,
+    handled < total &&
+      (isCancelled ? "The action was cancelled." : "The action stopped at the first failure."),
+  ]
+    .filter(Boolean)
+    .join(" ");
 }

@@ -12,6 +12,7 @@ import { type Column, Pager, Table } from "../../ui/Table";
 import { Moment, Text } from "../../ui/Text";
 import { type BulkAction, BulkDialog } from "../bulk/BulkDialog";
 import { DELETE, REDRIVE } from "../bulk/forms";
+import { needsOf } from "../bulk/needs";
 import { filterOf } from "../messages/filter";
 import { Cause } from "./Cause";
 
@@ -41,18 +42,22 @@ function Source({ arn }: { arn?: string | null }) {
 function Actions({ queue, group, depth }: { queue: Resource; group: CauseGroup; depth: number }) {
   const params = { state: "visible", cause: group.id };
   const open = (action: BulkAction) => () =>
-    openDialog(
-      <BulkDialog target={{ queue, filter: filterOf(params), depth, messages: null }} action={action} />,
-    );
+    openDialog(<BulkDialog target={{ queue, filter: filterOf(params), depth }} action={action} />);
   return (
     <div class="actions">
       <a class="button" href={queueHref(queue, "messages", params)}>
         View
       </a>
-      <Button icon="redrive" onClick={open(REDRIVE)}>
+      <Button icon="redrive" needs={needsOf(queue, "redrive")} onClick={open(REDRIVE)}>
         Redrive
       </Button>
-      <Button icon="trash" kind="quiet" label="Delete" onClick={open(DELETE)} />
+      <Button
+        icon="trash"
+        kind="quiet"
+        label="Delete"
+        needs={needsOf(queue, "delete")}
+        onClick={open(DELETE)}
+      />
     </div>
   );
 }

@@ -1,4 +1,5 @@
-import { count, plural } from "../../lib/format";
+import type { QueueSummary } from "../../api/types";
+import { clock, count, plural } from "../../lib/format";
 import type { Resource } from "../../lib/resource";
 import { queueHref } from "../../lib/routes";
 import { Button } from "../../ui/Button";
@@ -23,16 +24,21 @@ function Nothing({ queue, scan, onRetry }: { queue: Resource; scan: Scan; onRetr
   if (scan.isRunning) return <Skeleton />;
   if (!scan.isComplete || scan.unreadable) return <Empty icon="search" title="No causes were found" />;
   return (
-    <Empty icon="good" title="No dead letters are waiting">
+    <Empty title="No dead letters are waiting in this queue">
       This list changes only when you refresh it.
     </Empty>
   );
 }
 
-export function CausesTab({ queue, visible = 0 }: { queue: Resource; visible?: number }) {
+export function CausesTab({ queue, summary }: { queue: Resource; summary?: QueueSummary }) {
   const { scan, stop, more } = useCauses(queue);
-  const { groups, scanned, isRunning, isComplete, error } = scan;
-  const depth = Math.max(visible, scanned);
+  const { scanned, isRunning, isComplete, error } = scan;
+  // Dead letters outlive their source, so any queue can hold some. Its other messages have not failed.
+  const groups = scan.groups.filter(
+    (it) => summary?.is_dead_letter_queue || it.source || it.kind !== "unknown",
+  );
+  const total = groups.reduce((sum, group) => sum + group.count, 0);
+  const depth = Math.max(summary?.visible ?? 0, scanned);
   const hasRows = groups.length > 0;
   const refresh = (
     <Button icon="refresh" onClick={reloadMessages}>
@@ -49,7 +55,11 @@ export function CausesTab({ queue, visible = 0 }: { queue: Resource; visible?: n
       )}
       <Panel
         title="Dead letters by cause"
-        note={isComplete && hasRows && `${plural(scanned, "message")}, ${plural(groups.length, "cause")}`}
+        note={
+          isComplete &&
+          hasRows &&
+          `${plural(total, "message")}, ${plural(groups.length, "cause")} at ${clock(scan.startedAtMs)}`
+        }
         actions={refresh}
       >
         {hasRows ? (

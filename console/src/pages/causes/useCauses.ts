@@ -14,6 +14,7 @@ const SCANNED_MAX = 100_000;
 export interface Scan {
   groups: CauseGroup[];
   scanned: number;
+  startedAtMs: number;
   unreadable: number;
   token: string | null;
   isComplete: boolean;
@@ -24,6 +25,7 @@ export interface Scan {
 const START: Scan = {
   groups: [],
   scanned: 0,
+  startedAtMs: 0,
   unreadable: 0,
   token: null,
   isComplete: false,
@@ -46,6 +48,7 @@ export function useCauses(queue: Resource) {
         if (signal.aborted) return;
         const scanned = state.scanned + page.scanned;
         state = {
+          startedAtMs: state.startedAtMs,
           groups: addGroups(state.groups, page.causes),
           scanned,
           unreadable: state.unreadable + page.unreadable,
@@ -64,7 +67,7 @@ export function useCauses(queue: Resource) {
     setScan((state) => ({ ...state, isRunning: false }));
   };
   useLayoutEffect(() => {
-    void run(START);
+    void run({ ...START, startedAtMs: Date.now() });
     return () => controller.current.abort();
   }, [useReloads()]);
   return { scan, stop, more: () => run(scan) };

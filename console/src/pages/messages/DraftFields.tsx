@@ -18,15 +18,23 @@ export function DraftFields({ draft, isFifo, isCopy, bodyHint, onChange }: Props
   });
   return (
     <>
-      <Field label="Body" rows={8} required hint={bodyHint} {...bind("body")} />
+      <Field
+        label="Body"
+        apiNames={["MessageBody", "message body", "Message must be shorter"]}
+        rows={8}
+        required
+        hint={bodyHint}
+        {...bind("body")}
+      />
       {isFifo && (
         <div class="fields">
-          <Field label="Group ID" required {...bind("group")} />
+          <Field label="Group ID" apiNames={["MessageGroupId"]} required {...bind("group")} />
           {!isCopy && (
             <Field
               label="Deduplication ID"
-              placeholder="Random"
-              hint="A message is discarded if its ID was used in the last five minutes."
+              apiNames={["MessageDeduplicationId"]}
+              placeholder="Automatic"
+              hint="A message is discarded if its ID was used in the last five minutes. With content-based deduplication, the default is a hash of the body."
               {...bind("deduplicationId")}
             />
           )}
@@ -34,6 +42,15 @@ export function DraftFields({ draft, isFifo, isCopy, bodyHint, onChange }: Props
       )}
       <RowsEditor
         noun="Attribute"
+        apiNames={[
+          "MessageAttributes",
+          "Message (user) attribute",
+          "message attribute",
+          "Message attribute",
+          "message (user) attribute",
+          "Blob",
+          "message attributes",
+        ]}
         limit={10}
         rows={draft.attributes}
         blank={{ name: "", type: "String", value: "" }}

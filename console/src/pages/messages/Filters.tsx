@@ -22,7 +22,7 @@ export function Filters({ filter, form, summary, onSearch }: Props) {
   // The key identifies the filter.
   useEffect(() => {
     setDraft(filter);
-    if (filter.id || filter.group || filter.attribute) setExpanded(true);
+    if (filter.id || filter.group || filter.attribute || filter.value) setExpanded(true);
   }, [key]);
   const submit = (event: Event) => {
     event.preventDefault();
@@ -47,7 +47,7 @@ export function Filters({ filter, form, summary, onSearch }: Props) {
         <input
           type="search"
           aria-label="Body contains"
-          placeholder="Body contains"
+          placeholder="Text or ID"
           aria-keyshortcuts="/"
           spellcheck={false}
           value={draft.body}

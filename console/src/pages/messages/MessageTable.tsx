@@ -4,6 +4,7 @@ import { unwrapEnvelope } from "../../lib/envelope";
 import { Icon } from "../../ui/Icon";
 import { Badge, Count } from "../../ui/parts";
 import { Moment, Text } from "../../ui/Text";
+import { headline } from "../causes/headline";
 import { MessageDetails } from "./MessageDetails";
 
 const PREVIEW_CHARACTERS = 200;
@@ -46,6 +47,11 @@ function Row({ message, hasGroups, isAlone, isSelected, onToggle }: RowProps) {
               <Text value={preview} />
             </span>
           </button>
+          {message.Cause?.Text && (
+            <small class="below clipped failure">
+              <Text value={headline(message.Cause.Text)} />
+            </small>
+          )}
         </td>
         {hasGroups && (
           <td class="wide clipped">

@@ -1,6 +1,6 @@
-import { useState } from "preact/hooks";
-import type { Message, QueueSummary } from "../../api/types";
-import { count, plural } from "../../lib/format";
+import { useLayoutEffect, useMemo } from "preact/hooks";
+import type { QueueSummary } from "../../api/types";
+import { clock, count, plural } from "../../lib/format";
 import { navigate } from "../../lib/navigation";
 import type { Resource } from "../../lib/resource";
 import { type Params, queueHref } from "../../lib/routes";
@@ -11,10 +11,12 @@ import { Failure, Skeleton } from "../../ui/Panel";
 import { Empty, Notice } from "../../ui/parts";
 import { Text } from "../../ui/Text";
 import { ActionBar } from "../bulk/ActionBar";
+import { positionsOf } from "../bulk/target";
+import { useSelection } from "../bulk/useSelection";
 import { CauseOf } from "../causes/Cause";
 import { depthOf } from "../queue/destructive";
 import { Filters } from "./Filters";
-import { criteria, type Filter, filterOf, isSameFilter, paramsOf } from "./filter";
+import { criteria, type Filter, filterOf, isSameFilter, paramsOf, problemOf } from "./filter";
 import { MessageTable } from "./MessageTable";
 import { LISTED_MAX, reloadMessages, type Search, useSearch } from "./useSearch";
 
@@ -37,7 +39,8 @@ function Footer({
       <span role="status">
         {isRunning ? "Searching: " : ""}
         {plural(messages.length, "message")} listed,{" "}
-        {isComplete ? `all ${count(scanned)}` : `${count(scanned)} of about ${count(total)}`} scanned.
+        {isComplete ? `all ${count(scanned)}` : `${count(scanned)} of about ${count(total)}`} scanned at{" "}
+        {clock(search.startedAtMs)}.
         {!isComplete && messages.length >= LISTED_MAX && " Narrow the search to see others."}
       </span>
       {isRunning && <progress aria-label="Search progress" max={total || 1} value={scanned} />}
@@ -49,6 +52,15 @@ function Footer({
 }
 
 function Nothing({ search, filter, onRetry }: { search: Search; filter: Filter; onRetry: () => void }) {
+  const problem = problemOf(filter);
+  if (problem)
+    return (
+      <div class="panel-body">
+        <Notice tone="critical">
+          {problem.label}: {problem.message}
+        </Notice>
+      </div>
+    );
   if (search.error) return <Failure error={search.error} onRetry={onRetry} />;
   if (search.isRunning) return <Skeleton />;
   if (!search.isComplete)
@@ -74,8 +86,6 @@ function Nothing({ search, filter, onRetry }: { search: Search; filter: Filter; 
   );
 }
 
-const NOTHING: ReadonlySet<Message> = new Set();
-
 export function MessagesTab({
   queue,
   summary,
@@ -89,15 +99,18 @@ export function MessagesTab({
   const { search, key, stop, more } = useSearch(queue, filter);
   const form = useForm(filter);
   const isUnapplied = !isSameFilter(form[0], filter);
-  // A selection belongs to one search, so that it can never include a message that is not listed.
-  const [selection, setSelection] = useState({ key, messages: NOTHING, isAll: false });
+  const depth = summary ? depthOf(summary) : 0;
+  const target = { queue, filter, depth };
+  const selection = useSelection(target, key);
   // "All matches" would be ambiguous while the form shows a filter that has not been applied.
-  const isValid = selection.key === key && !(selection.isAll && isUnapplied);
-  const { messages: chosen, isAll } = isValid ? selection : { messages: NOTHING, isAll: false };
-  const selected = isAll ? new Set(search.messages) : chosen;
+  const isAll = selection.matches.isAll || selection.found !== undefined;
+  useLayoutEffect(() => {
+    if (isAll && isUnapplied) selection.select([]);
+  }, [isAll, isUnapplied]);
+  const positions = useMemo(() => positionsOf(selection.matches.messages), [selection.matches]);
+  const selected = new Set(search.messages.filter((message) => positions.has(message.Position)));
   const onSearch = (next: Filter) =>
     isSameFilter(next, filter) ? reloadMessages() : navigate(queueHref(queue, "messages", paramsOf(next)));
-  const depth = summary ? depthOf(summary) : 0;
   const hasRows = search.messages.length > 0;
   const [unreadable] = search.unreadable;
   return (
@@ -120,15 +133,10 @@ export function MessagesTab({
           </div>
         )}
         <ActionBar
-          target={{
-            queue,
-            filter,
-            depth,
-            messages: isAll ? null : search.messages.filter((message) => selected.has(message)),
-          }}
+          target={target}
+          selection={selection}
           isUnapplied={isUnapplied}
-          canSelectAll={hasRows && !isAll && (!search.isComplete || selected.size < search.messages.length)}
-          onSelectAll={() => setSelection({ key, messages: NOTHING, isAll: true })}
+          canSelectAll={hasRows && (!search.isComplete || selected.size < search.messages.length)}
         />
         {hasRows ? (
           <MessageTable
@@ -136,7 +144,7 @@ export function MessagesTab({
             messages={search.messages}
             isComplete={search.isComplete}
             selected={selected}
-            onSelect={(messages) => setSelection({ key, messages, isAll: false })}
+            onSelect={(messages) => selection.select(search.messages.filter((it) => messages.has(it)))}
           />
         ) : (
           <Nothing search={search} filter={filter} onRetry={more} />

@@ -27,6 +27,7 @@ export interface Search {
   messages: Message[];
   unreadable: NonNullable<MessagesPage["unreadable"]>;
   scanned: number;
+  startedAtMs: number;
   token: string | null;
   isComplete: boolean;
   isRunning: boolean;
@@ -37,6 +38,7 @@ const START: Search = {
   messages: [],
   unreadable: [],
   scanned: 0,
+  startedAtMs: 0,
   token: null,
   isComplete: false,
   isRunning: true,
@@ -69,6 +71,7 @@ export function useSearch(queue: Resource, filter: Filter) {
         if (signal.aborted) return;
         const messages = [...state.messages, ...page.messages];
         state = {
+          startedAtMs: state.startedAtMs,
           messages,
           unreadable: [...state.unreadable, ...(page.unreadable ?? [])].slice(0, LISTED_MAX),
           scanned: state.scanned + page.scanned,
@@ -89,7 +92,7 @@ export function useSearch(queue: Resource, filter: Filter) {
   const key = `${useReloads()} ${JSON.stringify(filter)}`;
   // The key identifies the search.
   useLayoutEffect(() => {
-    void run(START);
+    void run({ ...START, startedAtMs: Date.now() });
     return () => controller.current.abort();
   }, [key]);
   return { search, key, stop, more: () => run(search) };

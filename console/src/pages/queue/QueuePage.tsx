@@ -33,7 +33,7 @@ function Tabs({ queue, tab, summary }: { queue: Resource; tab: QueueTab; summary
   return (
     <nav class="tabs" aria-label="Queue">
       {link("overview", "Activity")}
-      {(summary?.is_dead_letter_queue || tab === "causes") && link("causes", "Causes")}
+      {link("causes", "Causes")}
       {link("messages", "Messages", summary && compact(depthOf(summary)))}
       {isFifo(queue) && link("groups", "Groups")}
       {link("settings", "Settings")}
@@ -90,10 +90,10 @@ export function QueuePage({ queue, tab, params }: { queue: Resource; tab: QueueT
           {summary?.controls?.paused && <PausedBanner queue={queue} paused={summary.controls.paused} />}
           <Tabs queue={queue} tab={tab} summary={summary} />
           {tab === "overview" && <OverviewTab queue={queue} source={source} />}
-          {tab === "causes" && <CausesTab queue={queue} visible={summary?.visible} />}
+          {tab === "causes" && <CausesTab queue={queue} summary={summary} />}
           {tab === "messages" && <MessagesTab queue={queue} summary={summary} params={params} />}
           {tab === "groups" && <GroupsTab queue={queue} params={params} />}
-          {tab === "settings" && <SettingsTab queue={queue} summary={summary} />}
+          {tab === "settings" && <SettingsTab queue={queue} summary={source} />}
         </>
       )}
     </>

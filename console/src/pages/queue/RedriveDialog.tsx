@@ -14,6 +14,7 @@ import { Field, useForm } from "../../ui/form";
 import { Notice } from "../../ui/parts";
 import { Prose } from "../../ui/Text";
 import { BulkDialog } from "../bulk/BulkDialog";
+import { checkRedrive } from "../bulk/destination";
 import { REDRIVE } from "../bulk/forms";
 import { filterOf } from "../messages/filter";
 import { reloadMessages } from "../messages/useSearch";
@@ -82,7 +83,11 @@ function TaskProgress({ queue }: { queue: Resource }) {
         <ErrorNotice error={error ?? source.error} />
       </div>
       <div class="dialog-footer">
-        {task?.Status === "RUNNING" && <Button onClick={cancel}>Cancel the redrive</Button>}
+        {task?.Status === "RUNNING" && (
+          <Button needs={[arnOf("sqs", queue), "sqs:CancelMessageMoveTask"]} onClick={cancel}>
+            Cancel the redrive
+          </Button>
+        )}
         <Button kind="primary" onClick={closeDialog}>
           Close
         </Button>
@@ -107,23 +112,23 @@ async function prepare(queue: Resource, signal: AbortSignal) {
 }
 
 export function RedriveDialog({ queue }: { queue: Resource }) {
-  const { data, error } = usePoll((signal) => prepare(queue, signal), ONCE);
+  const { data, error } = usePoll((signal) => prepare(queue, signal));
   const [values, bind] = useForm({ destination: "", rate: "" });
   const [isWatching, setWatching] = useState(false);
   useLayoutEffect(() => {
     if (isActive(data?.task)) setWatching(true);
     else if (data?.hasSubscriptions && !isWatching) {
       // A move task cannot deliver to a subscription, so the browser pages through the queue instead.
-      const target = { queue, filter: filterOf({ state: "visible" }), depth: data.waiting, messages: null };
+      const target = { queue, filter: filterOf({ state: "visible" }), depth: data.waiting };
       openDialog(<BulkDialog target={target} action={REDRIVE} />);
     }
   }, [data]);
   const start = async () => {
+    const destination = values.destination.trim() ? resolveQueue(values.destination, queue) : undefined;
+    if (destination) await checkRedrive(queue, destination);
     await sqs(queue, "StartMessageMoveTask", {
       SourceArn: arnOf("sqs", queue),
-      DestinationArn: values.destination.trim()
-        ? arnOf("sqs", resolveQueue(values.destination, queue))
-        : undefined,
+      DestinationArn: destination && arnOf("sqs", destination),
       MaxNumberOfMessagesPerSecond: Number(values.rate) || undefined,
     });
     setWatching(true);
@@ -134,7 +139,7 @@ export function RedriveDialog({ queue }: { queue: Resource }) {
       {isWatching ? (
         <TaskProgress queue={queue} />
       ) : data ? (
-        <DialogForm submit="Start the redrive" onSubmit={start}>
+        <DialogForm submit="Start the redrive" ifUncertain="The redrive may have started." onSubmit={start}>
           <p>
             This moves {plural(data.waiting, "message")} from <Named resource={queue} />{" "}
             {values.destination.trim() ? (
@@ -154,6 +159,7 @@ export function RedriveDialog({ queue }: { queue: Resource }) {
           <div class="fields">
             <QueueField
               label="Destination"
+              apiNames={["DestinationArn"]}
               placeholder="The source queue"
               scope={queue}
               {...bind("destination")}
