@@ -36,6 +36,20 @@ def test_publish_shows_the_matches_and_a_dry_run_delivers_nothing(shell, queue, 
     assert "does not exist" in shell.error("topic", "publish", topic, "a", "--dry-run")
 
 
+def test_a_match_that_cannot_be_delivered_says_why(shell, queue, unique):
+    topic, inbox, dead = unique(), queue(), queue()
+    shell.run("topic", "create", topic)
+    subscribe = ("topic", "subscribe", topic, inbox.name, "--dead-letter-queue", dead.name)
+    shell.run(*subscribe)
+    assert "already exists, and keeps its settings" in shell.run(*subscribe)
+    for it in (inbox, dead):
+        shell.run("queue", "delete", it.name, "--yes")
+    text = shell.run("topic", "publish", topic, "a", "--dry-run")
+    assert "yes, but the queue does not exist" in text
+    assert f"{dead.name} (the queue does not exist)" in shell.run("topic", "show", topic)
+    shell.run("topic", "delete", topic, "--yes")
+
+
 def test_a_fifo_topic_is_inferred_from_its_name(shell, fifo, unique):
     topic, jobs = unique(".fifo"), fifo()
     shell.run("topic", "create", topic)

@@ -1,6 +1,7 @@
 // Finds the resources before and after a queue, a topic or a function.
 import { admin } from "../../api/admin";
-import type { QueueLinks, SubscriptionDetails, TriggerDetails } from "../../api/types";
+import { toError } from "../../api/errors";
+import type { QueueLinks, QueueSummary, SubscriptionDetails, TriggerDetails } from "../../api/types";
 import { count, plural } from "../../lib/format";
 import { arnOf, functionName, parseArn, type Resource } from "../../lib/resource";
 import { functionHref, queueHref, topicHref } from "../../lib/routes";
@@ -10,6 +11,7 @@ import { type Status, statusOfDelivery, statusOfSubscription } from "../function
 
 /** Each branch costs a few requests, and a taller drawing would be harder to read than the page's table. */
 const BRANCHES_MAX = 5;
+const MISSING = "Queue does not exist";
 
 export interface FlowNode {
   icon: IconName;
@@ -42,7 +44,9 @@ const distinct = (arns: (string | null | undefined)[]) => [...new Set(arns.flatM
 const optional = <T>(request: Promise<T>) => request.catch(() => null);
 
 function withStatus(node: FlowNode, { label, tone }: Status): FlowNode {
-  return tone === "good" ? node : { ...node, tone, detail: `${node.detail} · ${label}` };
+  return tone === "good" || node.detail === MISSING
+    ? node
+    : { ...node, tone, detail: `${node.detail} · ${label}` };
 }
 
 function topicNode(arn: string): FlowNode {
@@ -55,24 +59,49 @@ function functionNode(arn: string): FlowNode {
   return { icon: "function", name, detail: "Function", href: functionHref(name) };
 }
 
-async function queueNode(arn: string, signal: AbortSignal): Promise<FlowNode> {
-  const queue = parseArn(arn);
-  const node: FlowNode = { icon: "queue", name: queue.name, detail: "Queue", href: queueHref(queue) };
-  const [worst] = (await optional(admin.queue(queue, signal)))?.problems ?? [];
-  return worst ? withStatus(node, { label: worst.title, tone: worst.severity }) : node;
+/** Draws a queue with its state. A queue whose state is unknown never looks healthy. */
+async function withQueue(
+  node: FlowNode,
+  arn: string,
+  signal: AbortSignal,
+  draw: (queue: QueueSummary) => FlowNode | Promise<FlowNode>,
+): Promise<FlowNode> {
+  try {
+    return await draw(await admin.queue(parseArn(arn), signal));
+  } catch (cause) {
+    const { status, isDenied } = toError(cause);
+    if (status === 404) return { ...node, href: undefined, tone: "critical", detail: MISSING };
+    return { ...node, tone: isDenied ? undefined : "warning", detail: "Queue · status unknown" };
+  }
 }
 
-async function deadLetterNode(arn: string, signal: AbortSignal): Promise<FlowNode> {
+function queueNode(arn: string, signal: AbortSignal): Promise<FlowNode> {
   const queue = parseArn(arn);
-  const held = (await optional(admin.queue(queue, signal)))?.visible;
-  return {
+  const node: FlowNode = { icon: "queue", name: queue.name, detail: "Queue", href: queueHref(queue) };
+  return withQueue(node, arn, signal, ({ problems: [worst] = [] }) =>
+    worst ? withStatus(node, { label: worst.title, tone: worst.severity }) : node,
+  );
+}
+
+/** Only a peek could tell whose dead letters a shared queue holds, so they are charged to none of its sources. */
+function deadLetterNode(arn: string, signal: AbortSignal): Promise<FlowNode> {
+  const queue = parseArn(arn);
+  const node: FlowNode = {
     icon: "inbox",
     name: queue.name,
-    detail: held ? plural(held, "dead letter") : "Dead-letter queue",
-    href: queueHref(queue, held ? "causes" : "overview"),
-    tone: held ? "warning" : undefined,
+    detail: "Dead-letter queue",
+    href: queueHref(queue),
     isFailurePath: true,
   };
+  return withQueue(node, arn, signal, async ({ visible }) => {
+    if (!visible) return node;
+    const links = await admin.links(queue, signal);
+    const sources = links.dead_letter_sources.length + (links.dead_letter_subscriptions?.length ?? 0);
+    const href = queueHref(queue, "causes");
+    return sources > 1
+      ? { ...node, href, detail: `Shared by ${count(sources)} sources` }
+      : { ...node, href, detail: plural(visible, "dead letter"), tone: "warning" };
+  });
 }
 
 function deadLetterNodes(arns: (string | null | undefined)[], signal: AbortSignal): Promise<FlowNode[]> {
@@ -113,9 +142,11 @@ export async function flowOfQueue(queue: Resource, signal: AbortSignal): Promise
 }
 
 async function subscriberNode(subscription: SubscriptionDetails, signal: AbortSignal): Promise<FlowNode> {
-  const { protocol, endpoint = "" } = subscription;
+  const { protocol, endpoint = "", dead_letter_problem: problem } = subscription;
   const status = statusOfSubscription(subscription);
-  const branches = await deadLetterNodes([subscription.dead_letter_queue], signal);
+  const branches = (await deadLetterNodes([subscription.dead_letter_queue], signal)).map((node) =>
+    problem ? withStatus(node, statusOfSubscription({ ...subscription, problem })) : node,
+  );
   if (protocol === "lambda") return { ...withStatus(functionNode(endpoint), status), branches };
   if (protocol !== "sqs") {
     const name = endpoint.replace(/^https?:\/\//, "");
@@ -129,11 +160,8 @@ async function subscriberNode(subscription: SubscriptionDetails, signal: AbortSi
   return { ...withStatus(node, status), branches: [...consumers, ...branches] };
 }
 
-export async function flowOfTopic(
-  topic: Resource,
-  subscriptions: SubscriptionDetails[],
-  signal: AbortSignal,
-): Promise<Flow> {
+export async function flowOfTopic(topic: Resource, signal: AbortSignal): Promise<Flow> {
+  const { subscriptions } = await admin.topic(topic, signal);
   const isWell = (subscription: SubscriptionDetails) =>
     Number(statusOfSubscription(subscription).tone === "good");
   const worstFirst = subscriptions.toSorted((a, b) => isWell(a) - isWell(b));

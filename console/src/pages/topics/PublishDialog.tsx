@@ -1,21 +1,34 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { admin } from "../../api/admin";
 import { sns, textOf } from "../../api/aws";
+import { toError } from "../../api/errors";
 import type { Query } from "../../api/sigv4";
 import type { TopicMatches } from "../../api/types";
-import { count, plural } from "../../lib/format";
+import { FieldError } from "../../lib/fieldError";
 import { arnOf, isFifo, type Resource } from "../../lib/resource";
 import { Button } from "../../ui/Button";
 import { ErrorNotice, FormDialog } from "../../ui/Dialog";
 import { Field } from "../../ui/form";
-import { ArnLink, Badge, Notice } from "../../ui/parts";
+import { Notice } from "../../ui/parts";
 import { DraftFields } from "../messages/DraftFields";
-import { attributesOf, type Draft, EMPTY_DRAFT, groupingOf, MAYBE_DUPLICATE } from "../messages/draft";
+import { mayHaveBeenSent, sendNew } from "../messages/deduplication";
+import { attributesOf, type Draft, EMPTY_DRAFT } from "../messages/draft";
+import { Matches } from "./Matches";
 
-const MATCHES_SHOWN = 100;
+const FIELD_ERRORS = new Map([
+  [
+    "Invalid parameter: Subject",
+    new FieldError("Subject", "Use at most 100 characters, and no control characters."),
+  ],
+  [
+    "Invalid parameter: Message too long",
+    new FieldError("Body", "The message is larger than the topic allows."),
+  ],
+]);
 
 interface Outcome {
   messageId?: string;
+  caveat?: string;
   matches?: TopicMatches;
   error?: unknown;
 }
@@ -29,26 +42,6 @@ function attributeParameters(draft: Draft): Query {
     ];
   });
   return Object.fromEntries(entries);
-}
-
-function Matches({ matches: { subscriptions } }: { matches: TopicMatches }) {
-  const sorted = subscriptions.toSorted((a, b) => Number(b.matches) - Number(a.matches));
-  return (
-    <div>
-      <p class="caption">
-        The message matches {count(sorted.filter((row) => row.matches).length)} of{" "}
-        {plural(sorted.length, "subscription")}.
-      </p>
-      <ul class="matches" aria-label="Matches">
-        {sorted.slice(0, MATCHES_SHOWN).map(({ arn, endpoint, matches }) => (
-          <li key={arn}>
-            <ArnLink arn={endpoint} />
-            <Badge tone={matches ? "good" : undefined}>{matches ? "matches" : "filtered out"}</Badge>
-          </li>
-        ))}
-      </ul>
-    </div>
-  );
 }
 
 export function PublishDialog({ topic }: { topic: Resource }) {
@@ -68,14 +61,17 @@ export function PublishDialog({ topic }: { topic: Resource }) {
   };
   const publish = async () => {
     setOutcome(undefined);
-    const xml = await sns(topic, "Publish", {
+    const input = {
       TopicArn: arnOf("sns", topic),
       Message: draft.body,
       Subject: subject || undefined,
-      ...groupingOf(draft, isFifo(topic)),
+      MessageGroupId: draft.group || undefined,
       ...attributeParameters(draft),
-    });
-    setOutcome({ messageId: textOf(xml, "MessageId"), ...(await match()) });
+    };
+    const { reply, caveat } = await sendNew(topic, { ...draft, ...input }, (id) =>
+      sns(topic, "Publish", { ...input, MessageDeduplicationId: id }),
+    ).catch((cause) => Promise.reject(FIELD_ERRORS.get(toError(cause).message) ?? cause));
+    setOutcome({ messageId: textOf(reply, "MessageId"), caveat, ...(await match()) });
     return "stay";
   };
   const edit = (next: Draft) => {
@@ -88,19 +84,20 @@ export function PublishDialog({ topic }: { topic: Resource }) {
       submit="Publish"
       cancel="Close"
       isWide
+      ifUncertain={mayHaveBeenSent(topic).replace("sent", "published")}
       onSubmit={publish}
       extra={<Button onClick={() => match().then(setOutcome)}>Check matches only</Button>}
     >
       <DraftFields draft={draft} isFifo={isFifo(topic)} onChange={edit} />
       <Field label="Subject" placeholder="None" value={subject} onChange={setSubject} />
       <div ref={result} class="stack tight" role="status">
-        {outcome?.messageId && draft.deduplicationId && <Notice tone="info">{MAYBE_DUPLICATE}</Notice>}
-        {outcome?.messageId && !draft.deduplicationId && (
+        {outcome?.caveat && <Notice tone="info">{outcome.caveat}</Notice>}
+        {outcome?.messageId && !outcome.caveat && (
           <Notice tone="good">
             Published the message <span class="mono">{outcome.messageId}</span>.
           </Notice>
         )}
-        {outcome?.matches && <Matches matches={outcome.matches} />}
+        {outcome?.matches && <Matches subscriptions={outcome.matches.subscriptions} />}
         <ErrorNotice error={outcome?.error} />
       </div>
     </FormDialog>

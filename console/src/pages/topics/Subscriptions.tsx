@@ -1,41 +1,41 @@
 import { useState } from "preact/hooks";
-import { sns, textOf } from "../../api/aws";
-import type { SubscriptionDetails } from "../../api/types";
-import { NONE } from "../../lib/format";
+import { sns } from "../../api/aws";
+import { toError } from "../../api/errors";
+import type { SubscriptionDetails, TopicDetails } from "../../api/types";
+import { NONE, sentence } from "../../lib/format";
 import { jsonTokens } from "../../lib/json";
-import { ONCE, usePoll } from "../../lib/poll";
-import type { Resource } from "../../lib/resource";
+import { ONCE, SLOW_MS, usePoll } from "../../lib/poll";
+import { arnOf, parseArn } from "../../lib/resource";
 import { visible } from "../../lib/text";
 import { Button } from "../../ui/Button";
-import { FormDialog, openDialog } from "../../ui/Dialog";
+import { openDialog } from "../../ui/Dialog";
 import { ArnLink, Badge, Count } from "../../ui/parts";
 import { type Column, Pager, Table } from "../../ui/Table";
 import { Text } from "../../ui/Text";
 import { notify } from "../../ui/Toasts";
 import { DeliveryNote, StatusBadge } from "../functions/delivery";
 import { statusOfSubscription } from "../functions/status";
-import { Named } from "../queue/destructive";
+import { EditDialog, editNeeds } from "./EditDialog";
+import { UnsubscribeDialog } from "./removal";
+import { loadAttributes } from "./requests";
 
 const PAGE_SIZE = 25;
 
 interface Props {
-  topic: Resource;
   subscription: SubscriptionDetails;
 }
 
-function FilterPolicy({ topic, subscription }: Props) {
-  const { data, error } = usePoll(async () => {
-    const xml = await sns(topic, "GetSubscriptionAttributes", { SubscriptionArn: subscription.arn });
-    const entry = [...xml.querySelectorAll("entry")].find((entry) => textOf(entry, "key") === "FilterPolicy");
-    const policy = entry ? textOf(entry, "value") : "";
-    return (
-      jsonTokens(policy)
-        ?.map(({ kind, text }) =>
-          kind === "plain" ? text.replace(/\n */, text.startsWith(",") ? " " : "") : text,
-        )
-        .join("") ?? policy
-    );
-  }, ONCE);
+function oneLine(json: string): string {
+  const texts = jsonTokens(json)?.map(({ kind, text }) =>
+    kind === "plain" ? text.replace(/\n */, text.startsWith(",") ? " " : "") : text,
+  );
+  return texts?.join("") ?? json;
+}
+
+/** The policy is loaded again when the topic's revision changes. An older node reports no revision. */
+function FilterPolicy({ subscription, revision }: Props & { revision?: number }) {
+  const load = async () => oneLine((await loadAttributes(subscription.arn)).FilterPolicy ?? "");
+  const { data, error } = usePoll(load, revision ? ONCE : SLOW_MS, String(revision));
   return (
     <>
       {data && (
@@ -51,37 +51,66 @@ function FilterPolicy({ topic, subscription }: Props) {
   );
 }
 
-function UnsubscribeDialog({ topic, subscription }: Props) {
-  const remove = async () => {
-    await sns(topic, "Unsubscribe", { SubscriptionArn: subscription.arn });
-    notify("Removed the subscription.");
-  };
+function Status({ subscription, isStale }: Props & { isStale: boolean }) {
+  const status = statusOfSubscription(subscription);
+  return isStale && status.tone === "good" ? <Badge>unknown</Badge> : <StatusBadge status={status} />;
+}
+
+function DeadLetterQueue({ subscription }: Props) {
+  const { dead_letter_queue: arn, dead_letter_problem: problem } = subscription;
+  if (!arn) return <span class="zero">{NONE}</span>;
   return (
-    <FormDialog
-      title="Remove the subscription"
-      submit="Unsubscribe"
-      confirmName={topic.name}
-      onSubmit={remove}
-    >
-      <p>
-        <b>
-          <Text value={subscription.endpoint} />
-        </b>{" "}
-        will no longer receive the messages of <Named resource={topic} />.
-        {Boolean(subscription.delivery?.backlog) && " Messages in its backlog will not be delivered."}
-      </p>
-    </FormDialog>
+    <>
+      <ArnLink arn={arn} tab="causes" />{" "}
+      {problem && <StatusBadge status={statusOfSubscription({ ...subscription, problem })} />}
+    </>
   );
 }
 
-export function Subscriptions({
-  topic,
-  subscriptions,
-}: {
-  topic: Resource;
-  subscriptions: SubscriptionDetails[];
-}) {
-  const [page, setPage] = useState(0);
+async function requestConfirmation(arn: string): Promise<string> {
+  const { TopicArn, Protocol, Endpoint } = await loadAttributes(arn);
+  await sns(parseArn(arn), "Subscribe", { TopicArn, Protocol, Endpoint });
+  return "Requested another confirmation from the endpoint.";
+}
+
+function Actions({ subscription }: Props) {
+  const { arn, endpoint, problem } = subscription;
+  const topic = parseArn(arn);
+  return (
+    <div class="actions">
+      {problem === "unconfirmed" && (
+        <Button
+          icon="refresh"
+          kind="quiet"
+          label={`Ask ${visible(endpoint)} to confirm`}
+          needs={[arnOf("sns", topic), "sns:GetSubscriptionAttributes", "sns:Subscribe"]}
+          onClick={() =>
+            requestConfirmation(arn).then(notify, (cause) => notify(sentence(toError(cause).message)))
+          }
+        />
+      )}
+      <Button
+        icon="edit"
+        kind="quiet"
+        label={`Edit the subscription of ${visible(endpoint)}`}
+        needs={editNeeds(topic)}
+        onClick={() => openDialog(<EditDialog subscription={subscription} />)}
+      />
+      <Button
+        icon="trash"
+        kind="quiet"
+        label={`Unsubscribe ${visible(endpoint)}`}
+        needs={[arnOf("sns", topic), "sns:Unsubscribe"]}
+        onClick={() => openDialog(<UnsubscribeDialog subscription={subscription} />)}
+      />
+    </div>
+  );
+}
+
+export function Subscriptions({ topic, isStale }: { topic: TopicDetails; isStale: boolean }) {
+  const { subscriptions, revision } = topic;
+  const [chosenPage, setPage] = useState(0);
+  const page = Math.min(chosenPage, Math.ceil(subscriptions.length / PAGE_SIZE) - 1);
   const columns: Column<SubscriptionDetails>[] = [
     {
       title: "Endpoint",
@@ -93,13 +122,13 @@ export function Subscriptions({
         </>
       ),
     },
-    { title: "Status", cell: (row) => <StatusBadge status={statusOfSubscription(row)} /> },
+    { title: "Status", cell: (row) => <Status subscription={row} isStale={isStale} /> },
     {
       title: "Filter",
       class: "wide",
       cell: (row) =>
         row.filter_scope ? (
-          <FilterPolicy topic={topic} subscription={row} />
+          <FilterPolicy subscription={row} revision={revision} />
         ) : (
           <span class="zero">All messages</span>
         ),
@@ -107,12 +136,7 @@ export function Subscriptions({
     {
       title: "Dead-letter queue",
       class: "widest",
-      cell: (row) =>
-        row.dead_letter_queue ? (
-          <ArnLink arn={row.dead_letter_queue} tab="causes" />
-        ) : (
-          <span class="zero">{NONE}</span>
-        ),
+      cell: (row) => <DeadLetterQueue subscription={row} />,
     },
     {
       title: "Backlog",
@@ -124,14 +148,7 @@ export function Subscriptions({
       title: "Actions",
       class: "select",
       isTitleHidden: true,
-      cell: (row) => (
-        <Button
-          icon="trash"
-          kind="quiet"
-          label={`Unsubscribe ${visible(row.endpoint)}`}
-          onClick={() => openDialog(<UnsubscribeDialog topic={topic} subscription={row} />)}
-        />
-      ),
+      cell: (row) => <Actions subscription={row} />,
     },
   ];
   return (

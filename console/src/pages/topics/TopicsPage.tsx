@@ -1,9 +1,10 @@
 import { admin } from "../../api/admin";
 import { sns, snsAttributes } from "../../api/aws";
 import type { TopicSummary } from "../../api/types";
+import { FieldError } from "../../lib/fieldError";
 import { count, plural } from "../../lib/format";
 import { navigate, replaceRoute } from "../../lib/navigation";
-import { FAST_MS, SLOW_MS, usePoll } from "../../lib/poll";
+import { FAST_MS, isStale, SLOW_MS, usePoll } from "../../lib/poll";
 import { arnOf, parseArn, scopeLabel } from "../../lib/resource";
 import { href, type Params, topicHref } from "../../lib/routes";
 import { Button } from "../../ui/Button";
@@ -14,7 +15,7 @@ import { Badge, Count, Empty, PageHeader, Rate } from "../../ui/parts";
 import { type Column, Pager, Table } from "../../ui/Table";
 import { notify } from "../../ui/Toasts";
 import { refuseExisting } from "../queues/existing";
-import { useScopeFields, withFifoSuffix } from "../queues/scope";
+import { toCreate, useScopeFields, withFifoSuffix } from "../queues/scope";
 
 const PAGE_SIZE = 50;
 const REQUESTS_MAX = 100;
@@ -25,6 +26,8 @@ function CreateTopicDialog() {
   const isFifo = values.isFifo || values.name.trim().endsWith(".fifo");
   const create = async () => {
     const topic = { ...readScope(), name: withFifoSuffix(values.name, isFifo) };
+    if (topic.name.length > 256 || !/^[\w-]+(\.fifo)?$/.test(topic.name))
+      throw new FieldError("Name", "Use up to 256 letters, digits, hyphens and underscores.");
     const lookup = sns(topic, "GetTopicAttributes", { TopicArn: arnOf("sns", topic) });
     await refuseExisting("topic", topic.name, lookup);
     await sns(topic, "CreateTopic", {
@@ -69,7 +72,7 @@ async function loadTopics(signal: AbortSignal) {
   return { topics, requests, isTruncated: after !== null };
 }
 
-const COLUMNS: Column<TopicSummary>[] = [
+const columnsOf = (isStale: boolean): Column<TopicSummary>[] => [
   {
     title: "Topic",
     class: "lead",
@@ -87,7 +90,11 @@ const COLUMNS: Column<TopicSummary>[] = [
     cell: ({ failing_subscriptions: failing, dropped }) => {
       const problems = [dropped && `${count(dropped)} dropped`, failing && `${count(failing)} failing`];
       const text = problems.filter(Boolean).join(", ");
-      return text ? <Badge tone="critical">{text}</Badge> : <span class="zero">OK</span>;
+      return text ? (
+        <Badge tone="critical">{text}</Badge>
+      ) : (
+        <span class="zero">{isStale ? "Unknown" : "OK"}</span>
+      );
     },
   },
   { title: "Subscriptions", class: "number", cell: (topic) => <Count value={topic.subscriptions} /> },
@@ -125,11 +132,16 @@ export function TopicsPage({ params }: { params: Params }) {
   return (
     <>
       <PageHeader title="Topics" badges={<Stale source={source} />}>
-        <Button kind="primary" icon="plus" onClick={() => openDialog(<CreateTopicDialog />)}>
+        <Button
+          kind="primary"
+          icon="plus"
+          needs={toCreate("sns", "CreateTopic")}
+          onClick={() => openDialog(<CreateTopicDialog />)}
+        >
           Create topic
         </Button>
       </PageHeader>
-      <div class="panel">
+      <div class={isStale(source) ? "panel stale" : "panel"}>
         <div class="toolbar">
           <SearchBox
             label="Search topics"
@@ -148,7 +160,7 @@ export function TopicsPage({ params }: { params: Params }) {
             matches.length ? (
               <Table
                 label="Topics"
-                columns={COLUMNS}
+                columns={columnsOf(isStale(source))}
                 rows={matches.slice(page * PAGE_SIZE, (page + 1) * PAGE_SIZE)}
                 rowKey={(topic) => topic.arn}
               />
