@@ -29,7 +29,8 @@ pub struct ScheduleList {
 pub struct ScheduleTotal {
     /// The number of matches that were found.
     pub count: usize,
-    /// Whether every schedule was examined. The count stops 100,000 schedules after the first page.
+    /// Whether every schedule was examined. The count ends 100,000 schedules after the first page,
+    /// and covers only that page if it fails or takes more than two seconds.
     pub is_exact: bool,
 }
 

@@ -1,5 +1,7 @@
 //! Handlers for the routes under `/schedules`.
 
+use std::time::Duration;
+
 use axum::Extension;
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
@@ -16,6 +18,7 @@ use squorum_schedules::{
     GroupArn, RunError, ScheduleArn, ScheduleError, format_utc, lifecycle, listing, schedules,
 };
 use squorum_types::service::{Authorized, ServiceError};
+use tokio::time::timeout;
 
 use super::request::JsonBody;
 use super::response::{json, rejection};
@@ -23,6 +26,7 @@ use super::{Target, schedule_access};
 use crate::state::AdminState;
 
 const LIMIT_DEFAULT: usize = 100;
+const COUNT_TIME_MAX: Duration = Duration::from_secs(2);
 const NEXT_RUNS: usize = 5;
 const INVALID_NAME: &str = "invalid schedule name, group name, account ID or region";
 
@@ -110,9 +114,12 @@ pub(crate) async fn list(
     let page = page.map_err(|error| failure(&error))?;
     let is_first = query.after.is_empty();
     let (rest, is_exact) = match page.next.as_deref().filter(|_| is_first) {
-        Some(after) => listing::count(store, listing::Query { after, ..query })
-            .await
-            .map_err(|error| failure(&error))?,
+        Some(after) => {
+            // A group that is slow or unavailable must not fail a page that does not need it.
+            let count = listing::count(store, listing::Query { after, ..query });
+            let counted = timeout(COUNT_TIME_MAX, count).await;
+            counted.ok().and_then(Result::ok).unwrap_or((0, false))
+        }
         None => (0, true),
     };
     let count = page.schedules.len() + rest;
