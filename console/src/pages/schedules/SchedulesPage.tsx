@@ -1,34 +1,37 @@
-import { admin } from "../../api/admin";
 import { session } from "../../api/session";
 import type { ScheduleSummary } from "../../api/types";
+import { FieldError } from "../../lib/fieldError";
+import { plural } from "../../lib/format";
 import { navigate, replaceRoute } from "../../lib/navigation";
-import { usePoll } from "../../lib/poll";
+import { isStale, usePoll } from "../../lib/poll";
 import { DEFAULT_SCOPE } from "../../lib/resource";
 import { href, type Params } from "../../lib/routes";
 import { Button } from "../../ui/Button";
 import { FormDialog, openDialog } from "../../ui/Dialog";
-import { Field, SearchBox, useForm } from "../../ui/form";
+import { Field, SearchBox, Segments, useForm } from "../../ui/form";
 import { Loaded, Stale } from "../../ui/Panel";
 import { ArnLink, Empty, PageHeader } from "../../ui/parts";
 import { type Column, Table } from "../../ui/Table";
 import { Moment, Text } from "../../ui/Text";
+import { loadPage } from "./requests";
 import { Outcome, ScheduleDialog, State } from "./ScheduleDialog";
 
-const PAGE_SIZE = 50;
-const REQUESTS_MAX = 10;
-/** Each refresh reads from the leaders of all listed groups. */
-const INTERVAL_MS = 5000;
+/** Each refresh counts the schedules of all listed groups, so a slow one is repeated less often. */
+const pauseAfter = (tookMs = 0) => Math.min(30_000, Math.max(5000, 30 * tookMs));
 
-/** A node limits its work for one page, so empty pages can precede the next match. */
-async function loadPage({ account, region, group, prefix, after }: Params, signal: AbortSignal) {
-  const query = { account, region, group, prefix: prefix?.trim(), limit: PAGE_SIZE };
-  let page = await admin.schedules({ ...query, after }, signal);
-  for (let requests = 1; page.next && !page.schedules.length && requests < REQUESTS_MAX; requests++)
-    page = await admin.schedules({ ...query, after: page.next }, signal);
-  return page;
-}
+const OUTCOMES: [string, string][] = [
+  ["", "Any outcome"],
+  ["failing", "Failing"],
+  ["enqueued", "Enqueued"],
+];
+const STATES: [string, string][] = [
+  ["", "Any state"],
+  ["enabled", "Enabled"],
+  ["disabled", "Disabled"],
+  ["completed", "Completed"],
+];
 
-const COLUMNS: Column<ScheduleSummary>[] = [
+const columns = (isStale: boolean): Column<ScheduleSummary>[] => [
   {
     title: "Schedule",
     cell: (schedule) => (
@@ -36,7 +39,7 @@ const COLUMNS: Column<ScheduleSummary>[] = [
         type="button"
         class="name"
         aria-haspopup="dialog"
-        onClick={() => openDialog(<ScheduleDialog schedule={schedule} />)}
+        onClick={() => openDialog(<ScheduleDialog listed={schedule} />)}
       >
         {schedule.name}
       </button>
@@ -52,16 +55,19 @@ const COLUMNS: Column<ScheduleSummary>[] = [
       </>
     ),
   },
-  { title: "Target", class: "widest", cell: ({ target }) => <ArnLink arn={target} /> },
-  { title: "State", cell: (schedule) => <State schedule={schedule} /> },
+  { title: "Target", class: "group widest", cell: ({ target }) => <ArnLink arn={target} /> },
+  { title: "State", cell: (schedule) => <State schedule={schedule} isStale={isStale} /> },
   { title: "Next run", class: "number wide", cell: ({ next_run_at_ms }) => <Moment ms={next_run_at_ms} /> },
-  { title: "Last run", cell: (schedule) => <Outcome schedule={schedule} /> },
+  { title: "Last run", cell: (schedule) => <Outcome schedule={schedule} isStale={isStale} /> },
 ];
 
 function ScopeDialog({ params }: { params: Params }) {
-  const { group = "", region = DEFAULT_SCOPE.region, account = "", prefix } = params;
+  const { group = "", region = DEFAULT_SCOPE.region, account = "" } = params;
   const [values, bind] = useForm({ group, region, account });
-  const apply = async () => navigate(href("schedules", { ...values, prefix }));
+  const apply = async () => {
+    if (!/^(\d{12})?$/.test(values.account)) throw new FieldError("Account", "Enter 12 digits.");
+    navigate(href("schedules", { ...params, ...values, group: values.group.trim(), after: "" }));
+  };
   return (
     <FormDialog title="Choose the schedules" submit="Show schedules" onSubmit={apply}>
       <Field label="Group" hint="Leave this empty to list all groups." {...bind("group")} />
@@ -87,35 +93,66 @@ function NoSchedules({ isFiltered }: { isFiltered: boolean }) {
 }
 
 export function SchedulesPage({ params }: { params: Params }) {
-  const source = usePoll((signal) => loadPage(params, signal), INTERVAL_MS, href("", params));
-  const { account, region = DEFAULT_SCOPE.region, group, prefix, after } = params;
+  const source = usePoll(
+    (signal) => loadPage(params, signal),
+    (page) => pauseAfter(page?.tookMs),
+    href("", params),
+  );
+  const {
+    account,
+    region = DEFAULT_SCOPE.region,
+    group,
+    search = "",
+    state = "",
+    outcome = "",
+    after,
+  } = params;
+  const total = source.data?.total;
+  const filter = (change: Params) => replaceRoute(href("schedules", { ...params, ...change, after: "" }));
+  const isFiltered = Boolean(search || state || outcome);
   const next = source.data?.next ?? undefined;
   const pageAfter = (after?: string) => () => navigate(href("schedules", { ...params, after }));
   return (
     <>
-      <PageHeader title="Schedules" badges={<Stale source={source} />} />
+      <PageHeader
+        title="Schedules"
+        badges={<Stale source={source} />}
+        detail={<Text value={[group ?? "All groups", account, region].filter(Boolean).join(" · ")} />}
+      >
+        <Button icon="sliders" onClick={() => openDialog(<ScopeDialog params={params} />)}>
+          Group and region
+        </Button>
+      </PageHeader>
       <div class="panel">
         <div class="toolbar">
-          <SearchBox
-            label="Name starts with"
-            value={prefix ?? ""}
-            onChange={(prefix) => replaceRoute(href("schedules", { ...params, prefix, after: "" }))}
+          <SearchBox label="Search schedules" value={search} onChange={(search) => filter({ search })} />
+          <Segments
+            label="Outcome"
+            options={OUTCOMES}
+            value={outcome}
+            onChange={(outcome) => filter({ outcome })}
           />
-          <Button icon="sliders" onClick={() => openDialog(<ScopeDialog params={params} />)}>
-            Group and region
-          </Button>
-          <span class="muted end">
-            <Text value={[group ?? "All groups", account, region].filter(Boolean).join(" · ")} />
-          </span>
+          <Segments label="State" options={STATES} value={state} onChange={(state) => filter({ state })} />
+          {total && (
+            <span class="muted end">
+              {!total.is_exact && "At least "}
+              {plural(total.count, isFiltered ? "matching schedule" : "schedule")}
+            </span>
+          )}
         </div>
         <Loaded source={source}>
           {({ schedules }) =>
             schedules.length ? (
-              <Table label="Schedules" columns={COLUMNS} rows={schedules} rowKey={({ arn }) => arn} />
+              <Table
+                label="Schedules"
+                columns={columns(isStale(source))}
+                rows={schedules}
+                rowKey={({ arn }) => arn}
+              />
             ) : next || after ? (
               <Empty icon="search" title="No schedules on this page" />
             ) : (
-              <NoSchedules isFiltered={Boolean(prefix || group)} />
+              <NoSchedules isFiltered={isFiltered || Boolean(group)} />
             )
           }
         </Loaded>
