@@ -5,7 +5,7 @@ import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { admin } from "../../api/admin";
 import { sqs } from "../../api/aws";
 import { count, plural } from "../../lib/format";
-import { ONCE, refreshAll, usePoll } from "../../lib/poll";
+import { ONCE, refreshAll, SLOW_MS, usePoll } from "../../lib/poll";
 import { arnOf, parseArn, type Resource, resolveQueue } from "../../lib/resource";
 import { queueHref } from "../../lib/routes";
 import { Button } from "../../ui/Button";
@@ -112,7 +112,7 @@ async function prepare(queue: Resource, signal: AbortSignal) {
 }
 
 export function RedriveDialog({ queue }: { queue: Resource }) {
-  const { data, error } = usePoll((signal) => prepare(queue, signal));
+  const { data, error } = usePoll((signal) => prepare(queue, signal), SLOW_MS);
   const [values, bind] = useForm({ destination: "", rate: "" });
   const [isWatching, setWatching] = useState(false);
   useLayoutEffect(() => {
