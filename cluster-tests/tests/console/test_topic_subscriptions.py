@@ -214,6 +214,7 @@ def test_queue_policies_and_permissions(console, scene, open_console):
     console.open(topic_route("events"))
     console.button("Subscribe").click()
     refuses(console, "Subscribe", {"Queue": "inbox", DEAD: "ded"}, "does not exist")
+    refuses(console, "Subscribe", {DEAD: "inbox"}, "must differ from the subscribed queue")
     assert "Policy" not in inbox.attributes()
     console.field(DEAD).fill("dead")
     console.field("Allow the topic to send").uncheck()
@@ -224,6 +225,9 @@ def test_queue_policies_and_permissions(console, scene, open_console):
     console.field("Body").fill("hello")
     console.submit("Check matches only")
     console.finish("matches, but the queue's policy denies it")
+    console.open(queue_route("inbox"))
+    expect(console.region("Flow")).to_contain_text("Topic · denied by policy")
+    console.open(topic_route("events"))
 
     console.region("Problems").get_by_role("button", name="Edit the subscription").click()
     console.save("Save")

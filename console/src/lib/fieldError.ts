@@ -18,7 +18,7 @@ export interface NamedField {
   apiNames: string[];
 }
 
-const DENIAL = /not authorized to perform: (\S+) on resource: (\S+)/;
+const DENIAL = /^User: \S+ is not authorized to perform: (\S+) on resource: (\S+)/;
 const VERBS: Record<string, string> = {
   "sqs:sendmessage": "send messages to",
   "sqs:receivemessage": "read the messages of",

@@ -54,6 +54,15 @@ function topicNode(arn: string): FlowNode {
   return { icon: "topic", name: topic.name, detail: "Topic", href: topicHref(topic) };
 }
 
+/** Draws the topics that a queue subscribes to, with any problem of that subscription. */
+function topicNodes(links: QueueLinks | null, signal: AbortSignal): Promise<FlowNode[]> {
+  return fewOf(links?.subscriptions ?? [], async ({ arn, topic }) => {
+    const details = await optional(admin.topic(parseArn(topic), signal));
+    const subscription = details?.subscriptions.find((it) => it.arn === arn);
+    return subscription ? withStatus(topicNode(topic), statusOfSubscription(subscription)) : topicNode(topic);
+  });
+}
+
 function functionNode(arn: string): FlowNode {
   const name = functionName(arn);
   return { icon: "function", name, detail: "Function", href: functionHref(name) };
@@ -108,9 +117,6 @@ function deadLetterNodes(arns: (string | null | undefined)[], signal: AbortSigna
   return fewOf(distinct(arns), (arn) => deadLetterNode(arn, signal));
 }
 
-const topicsOf = (links: QueueLinks | null) =>
-  distinct((links?.subscriptions ?? []).map(({ topic }) => topic));
-
 async function consumersOf(links: QueueLinks, signal: AbortSignal): Promise<FlowNode[]> {
   const branches = await deadLetterNodes([links.dead_letter_queue], signal);
   if (links.mappings.length === 0)
@@ -125,7 +131,7 @@ export async function flowOfQueue(queue: Resource, signal: AbortSignal): Promise
   const links = await admin.links(queue, signal);
   const failingTopics = distinct((links.dead_letter_subscriptions ?? []).map(({ topic }) => topic));
   const [topics, sources, after] = await Promise.all([
-    fewOf(topicsOf(links), topicNode),
+    topicNodes(links, signal),
     fewOf([...links.dead_letter_sources, ...failingTopics], (arn) =>
       parseArn(arn).service === "sns" ? topicNode(arn) : queueNode(arn, signal),
     ),
@@ -189,7 +195,7 @@ export async function flowOfFunction(
       optional(admin.links(parseArn(source), signal)),
     ]);
     targets.push(links?.dead_letter_queue);
-    return { ...node, branches: await fewOf(topicsOf(links), topicNode) };
+    return { ...node, branches: await topicNodes(links, signal) };
   });
   const after = await deadLetterNodes(targets.sort(), signal);
   return { before, subject: { icon: "function", name, detail: "Function" }, after };

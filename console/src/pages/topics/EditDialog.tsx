@@ -41,7 +41,7 @@ function EditForm({ subscription, loaded, guard }: Props & { loaded: Settings; g
       : changes;
     await guard((it) => overwritten.map((name) => attributesOf(it, topic)[name]));
     const queues: NamedQueue[] = subscription.problem === "forbidden" ? [["Queue", parseArn(endpoint)]] : [];
-    const target = deadLetterQueueOf(settings, topic);
+    const target = deadLetterQueueOf(settings, topic, endpoint);
     if (target && (changes.includes("RedrivePolicy") || subscription.dead_letter_problem))
       queues.push(target);
     await withQueues(topic, queues, settings.isGranting, () => saveAttributes(arn, before, after)).catch(

@@ -37,7 +37,9 @@ export function SubscribeDialog({ topic }: { topic: Resource }) {
   const subscribe = async () => {
     const { label, queue, ...target } = endpointOf(kind, endpoint.trim(), topic);
     const attributes = attributesOf(settings, topic);
-    const queues = [queue, deadLetterQueueOf(settings, topic)].filter((it) => it !== undefined);
+    const queues = [queue, deadLetterQueueOf(settings, topic, target.Endpoint)].filter(
+      (it) => it !== undefined,
+    );
     const known = await subscriptionsOf(topic);
     const arn = await withQueues(topic, queues, settings.isGranting, async () => {
       const xml = await sns(topic, "Subscribe", {

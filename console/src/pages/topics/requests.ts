@@ -74,10 +74,12 @@ export async function withQueues<T>(
   );
   if (before === null) throw denied;
   await set(after).catch((cause) => Promise.reject(toError(cause).isDenied ? denied : cause));
+  const granted = await policyOf(named);
   try {
     return await next();
   } catch (cause) {
-    if (!toError(cause).isUncertain) await set(before);
+    // A statement that another client has added in the meantime must not be erased.
+    if (!toError(cause).isUncertain && (await policyOf(named)) === granted) await set(before);
     throw cause;
   }
 }

@@ -35,8 +35,12 @@ export function namedQueue(label: string, text: string, topic: Resource): NamedQ
   return [label, resolveQueue(text, topic)];
 }
 
-export function deadLetterQueueOf({ deadLetterQueue: text }: Settings, topic: Resource) {
-  return text.trim() ? namedQueue(DEAD_LETTER_QUEUE, text, topic) : undefined;
+export function deadLetterQueueOf({ deadLetterQueue: text }: Settings, topic: Resource, endpoint = "") {
+  if (!text.trim()) return undefined;
+  const named = namedQueue(DEAD_LETTER_QUEUE, text, topic);
+  if (arnOf("sqs", named[1]) === endpoint)
+    throw new FieldError(DEAD_LETTER_QUEUE, "It must differ from the subscribed queue.");
+  return named;
 }
 
 /** The scope is empty without a filter, because the node does not report it then. */
