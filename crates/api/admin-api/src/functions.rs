@@ -10,6 +10,10 @@ use crate::history::Outcomes;
 pub struct FunctionList {
     /// The functions, starting with those that have a problem.
     pub functions: Vec<FunctionDetails>,
+    /// The last time in the past hour at which a node started or stopped responding, in milliseconds
+    /// since the Unix epoch. Earlier outcomes may lack that node's share, both in `last_minute` and in
+    /// a function's history. Null if there is no such time.
+    pub outcomes_complete_since_ms: Option<u64>,
 }
 
 /// A function that the responding node defines, or that a mapping or subscription refers to.
@@ -47,6 +51,8 @@ pub struct Trigger {
     pub kind: TriggerKind,
     /// The UUID of the mapping, or the ARN of the subscription.
     pub id: String,
+    /// The ARN of the mapping. Null for a subscription.
+    pub mapping_arn: Option<String>,
     /// The ARN of the queue or topic that supplies the messages.
     pub source: String,
     /// The ARN of the function, including any qualifier.
@@ -82,18 +88,23 @@ pub struct Delivery {
     /// Whether the queue of a mapping is paused. No calls are made then, whatever the state.
     #[serde(default)]
     pub is_queue_paused: bool,
-    /// The ID of the node that makes the calls. Null if there is none.
+    /// The ID of the node that makes the calls, or would if the mapping were enabled. Null if there
+    /// is none.
     pub runner: Option<String>,
     /// The number of messages that have not been delivered yet, including those in flight.
     pub backlog: u64,
     /// The age of the oldest message in the backlog, in seconds. Null if there is none.
     pub oldest_age_seconds: Option<u64>,
-    /// The number of calls since the runner took over, including errors and throttles.
+    /// The number of calls since `counted_since_ms`, including errors and throttles.
     pub calls: u64,
-    /// The number of those calls that failed.
+    /// The number of those calls that failed, reported a failed item or found the endpoint
+    /// unavailable.
     pub errors: u64,
-    /// The number of those calls that found the function throttled or unavailable.
+    /// The number of those calls that the function throttled with HTTP 429.
     pub throttles: u64,
+    /// The start of the period that the counts cover, in milliseconds since the Unix epoch. A new
+    /// period starts when a runner fails. Null if there is no runner, or it has an older version.
+    pub counted_since_ms: Option<u64>,
     /// The most recent failure, which is kept after later calls have succeeded. Null if there has
     /// been none.
     pub last_error: Option<String>,

@@ -29,7 +29,10 @@ pub struct OutcomeSeries {
 
 /// The recent counts of this node, keyed by the ARN of the topic or the name of the function.
 #[derive(Debug, Default)]
-pub(super) struct OutcomeLog(BTreeMap<String, SubjectLog>);
+pub(super) struct OutcomeLog {
+    subjects: BTreeMap<String, SubjectLog>,
+    first_complete_slot: Option<u64>,
+}
 
 #[derive(Debug, Default)]
 struct SubjectLog {
@@ -41,8 +44,10 @@ struct SubjectLog {
 impl OutcomeLog {
     /// Attributes the growth of the totals since the previous call to `slot`.
     fn record(&mut self, slot: u64, totals: BTreeMap<String, OutcomeCounts>) {
+        // The slot in progress may lack the work of the previous process.
+        self.first_complete_slot.get_or_insert(slot + 2);
         for (subject, totals) in totals {
-            let log = self.0.entry(subject).or_default();
+            let log = self.subjects.entry(subject).or_default();
             let old = std::mem::replace(&mut log.totals, totals);
             let is_recent = |it: u64| slot.checked_sub(it).is_some_and(|age| age < SLOTS);
             log.slots.retain(|(it, _)| is_recent(*it));
@@ -54,7 +59,7 @@ impl OutcomeLog {
     }
 
     pub(super) fn read(&self, query: &OutcomeQuery) -> Vec<OutcomeSample> {
-        let subjects = self.0.iter();
+        let subjects = self.subjects.iter();
         let subjects = subjects.filter(|it| query.subject.is_empty() || *it.0 == query.subject);
         let samples = subjects.flat_map(|(subject, log)| {
             let slots = log.slots.iter().filter(|it| it.0 >= query.first_slot);
@@ -64,7 +69,12 @@ impl OutcomeLog {
                 counts: counts.to_vec(),
             })
         });
-        samples.collect()
+        // A sample without a subject tells the reader when this node started.
+        let start = self.first_complete_slot.map(|slot| OutcomeSample {
+            slot,
+            ..OutcomeSample::default()
+        });
+        samples.chain(start).collect()
     }
 }
 
@@ -111,6 +121,19 @@ impl Monitor {
         sums
     }
 
+    /// Returns the last time in the past hour at which a member started or stopped responding. The
+    /// outcomes before that time may lack that member's share.
+    pub async fn outcomes_complete_since(&self) -> Option<Timestamp> {
+        let (view, now) = (&self.gateway.cluster.view, self.gateway.groups.meta.wall());
+        let responses = self.ask_members(|_| request("", u64::MAX)).await;
+        let times = responses.into_iter().map(|(node, report)| match report {
+            Some(report) => (report.outcomes.last()).map_or(0, |it| it.slot * FINE_STEP_MS),
+            None => now.0.saturating_sub(view.silence(node).as_millis() as u64),
+        });
+        let latest = Timestamp(times.max()?.min(now.0));
+        (now.ms_since(latest) < SLOTS * FINE_STEP_MS).then_some(latest)
+    }
+
     /// Returns the first of the last `count` complete slots, and the members' samples for those slots.
     async fn collect_outcomes(&self, subject: &str, count: u64) -> (u64, Vec<OutcomeSample>) {
         let end = self
@@ -122,21 +145,27 @@ impl Monitor {
             .saturating_sub(RECORDING_MS)
             / FINE_STEP_MS;
         let slots = end.saturating_sub(count)..end;
-        let request = ReadTrafficRequest {
-            // An older member ignores the query, and then has little to send.
-            changed_within_ms: Some(0),
-            queue: None,
-            outcomes: Some(OutcomeQuery {
-                subject: subject.to_owned(),
-                first_slot: slots.start,
-            }),
-        };
-        let responses = self.ask_members(|_| request.clone()).await.into_iter();
-        let samples = responses.filter_map(|it| it.1).flat_map(|it| it.outcomes);
+        let responses = self.ask_members(|_| request(subject, slots.start)).await;
+        let samples = responses
+            .into_iter()
+            .filter_map(|it| it.1)
+            .flat_map(|it| it.outcomes);
         (
             slots.start,
             samples.filter(|it| slots.contains(&it.slot)).collect(),
         )
+    }
+}
+
+fn request(subject: &str, first_slot: u64) -> ReadTrafficRequest {
+    ReadTrafficRequest {
+        // An older member ignores the query, and then has little to send.
+        changed_within_ms: Some(0),
+        queue: None,
+        outcomes: Some(OutcomeQuery {
+            subject: subject.to_owned(),
+            first_slot,
+        }),
     }
 }
 

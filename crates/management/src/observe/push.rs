@@ -76,7 +76,7 @@ impl Observer {
             return push;
         }
         let backlogs = self.monitor.known_backlogs();
-        for job in &jobs {
+        for job in jobs.iter().filter(|job| !job.is_paused) {
             let messages = backlogs
                 .get(&QueueId(job.queue))
                 .copied()

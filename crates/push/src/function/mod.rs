@@ -131,7 +131,10 @@ impl Outcome {
         match self {
             Outcome::Returned(_) => CallResult::Success,
             Outcome::Failed(failure) => CallResult::Error(&failure.reason),
-            Outcome::Unavailable { reason, .. } => CallResult::Throttle(reason),
+            Outcome::Unavailable { reason, status, .. } => match *status {
+                Some(StatusCode::TOO_MANY_REQUESTS) => CallResult::Throttle(reason),
+                _ => CallResult::Error(reason),
+            },
         }
     }
 }

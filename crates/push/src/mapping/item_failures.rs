@@ -67,6 +67,15 @@ pub fn read(
     Ok(ids.iter().map(|id| has_failed[&id.to_string()]).collect())
 }
 
+/// Describes the result of [`read`] as the error of a call, unless every message succeeded.
+pub(super) fn describe(has_failed: &[bool]) -> Option<String> {
+    let (failed, all) = (
+        has_failed.iter().filter(|it| **it).count(),
+        has_failed.len(),
+    );
+    (failed > 0).then(|| format!("the function reported {failed} of {all} batch items as failed"))
+}
+
 /// Returns `true` if a response lists at least one failed message.
 pub(super) fn has_any(response: &[u8]) -> bool {
     let text = str::from_utf8(response)

@@ -117,30 +117,36 @@ impl<F: Function> MappingConsumer<F> {
             }
         };
         let (recorder, started_at) = (&self.plan.recorder, Instant::now());
+        let mut item_error = None;
         let has_failed = match self.function.invoke(slot, invocation).await {
-            Outcome::Unavailable {
-                reason,
-                retry_after,
-                ..
-            } => {
-                recorder.call(CallResult::Throttle(&reason), started_at);
+            ref outcome @ Outcome::Unavailable { retry_after, .. } => {
+                recorder.call(outcome.call_result(), started_at);
                 turn.report(Feedback::Unavailable { retry_after });
                 return None;
             }
             Outcome::Returned(response) if self.options.item_failures.applies_to(&response) => {
                 let ids = waiting[..count].iter().map(|it| it.message.id);
-                item_failures::read(&response, ids).map_err(|error| error.to_string().into())
+                let has_failed = item_failures::read(&response, ids);
+                item_error = has_failed.as_deref().ok().and_then(item_failures::describe);
+                has_failed.map_err(|error| error.to_string().into())
             }
             Outcome::Returned(response) => {
                 if item_failures::has_any(&response) {
                     recorder.warn_of_mistake(IGNORED_FAILURES);
+                    item_error = Some(IGNORED_FAILURES.to_owned());
                 }
                 Ok(vec![false; count])
             }
             Outcome::Failed(failure) => Err(failure),
         };
         let (result, feedback) = match &has_failed {
-            Ok(_) => (CallResult::Success, Feedback::Success),
+            // Failed items make the call an error, but are no reason to slow down.
+            Ok(_) => (
+                item_error
+                    .as_deref()
+                    .map_or(CallResult::Success, CallResult::Error),
+                Feedback::Success,
+            ),
             Err(Failure { reason, .. }) if self.options.item_failures == Reading::Always => {
                 (CallResult::Error(reason), Feedback::Neutral)
             }

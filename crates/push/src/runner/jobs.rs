@@ -29,6 +29,8 @@ pub(super) struct Job {
     pub(super) queue: Option<Arc<QueueInfo>>,
     /// The reason that the policies do not let a mapping run.
     pub(super) denial: Option<String>,
+    /// The term in which this node is the function's runner, or 0 if the job has no function.
+    pub(super) term: u64,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -39,30 +41,30 @@ pub(super) enum JobKind {
 }
 
 /// Returns this node's jobs, keyed by the UUID of the mapping or the ARN of the subscription or group.
+/// A paused mapping remains a job, so that it keeps its counts.
 pub(super) async fn assigned(
     host: &dyn PushHost,
     assignment: &Assignment,
     denial_of: impl Fn(&Mapping, &QueueInfo) -> Option<String>,
 ) -> Result<BTreeMap<String, Job>, ServiceError> {
     let mut jobs = BTreeMap::new();
-    if !assignment.leads_shard.contains(&true) {
+    if assignment.shard_terms.iter().all(Option::is_none) {
         return Ok(jobs);
     }
     let mut mappings = mapping_pages();
     while let Some(page) = mappings.next(host).await? {
         for Record { revision, value } in page {
-            let function = FunctionArn::parse(&value.function_arn);
-            let is_assigned =
-                |it: &FunctionArn| value.is_enabled && assignment.is_runner_of(it.name());
-            if let (Some(function), Some(queue)) = (
-                function.filter(is_assigned),
-                QueueArn::parse(&value.queue_arn),
-            ) {
+            if let Some(function) = FunctionArn::parse(&value.function_arn)
+                && let Some(term) = assignment.runner_term(function.name())
+                && let Some(queue) = QueueArn::parse(&value.queue_arn)
+            {
                 let (id, queue) = (value.uuid.clone(), find_queue(host, &queue).await?);
+                let consumed = queue.as_ref().filter(|_| value.is_enabled);
                 let job = Job {
                     record: (mapping_key(&value), revision),
                     function: Some(function),
-                    denial: queue.as_ref().and_then(|queue| denial_of(&value, queue)),
+                    denial: consumed.and_then(|queue| denial_of(&value, queue)),
+                    term,
                     queue,
                     kind: JobKind::Mapping(Box::new(value)),
                 };
@@ -77,11 +79,12 @@ pub(super) async fn assigned(
             let key = function
                 .as_ref()
                 .map_or(value.arn.as_str(), FunctionArn::name);
-            if let Some(arn) =
-                SubscriptionArn::parse(&value.arn).filter(|_| assignment.is_runner_of(key))
+            if let Some(term) = assignment.runner_term(key)
+                && let Some(arn) = SubscriptionArn::parse(&value.arn)
             {
                 let job = Job {
                     record: (subscription_key(&value), revision),
+                    term: if function.is_some() { term } else { 0 },
                     function,
                     queue: find_queue(host, &delivery_queue::arn(&arn)).await?,
                     denial: None,
@@ -110,11 +113,14 @@ async fn add_groups(
             };
             let queue = find_queue(host, &queue).await?;
             let shard = queue.as_ref().and_then(|queue| host.shard_of_group(queue));
-            if shard.and_then(|it| assignment.leads_shard.get(usize::from(it.0))) == Some(&true) {
+            if let Some(Some(_)) =
+                shard.and_then(|it| assignment.shard_terms.get(usize::from(it.0)))
+            {
                 let job = Job {
                     // The job depends only on the queue, so new tags need not restart it.
                     record: (groups::key(&group.arn), 0),
                     function: None,
+                    term: 0,
                     queue,
                     denial: None,
                     kind: JobKind::Schedules(arn),

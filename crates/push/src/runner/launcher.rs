@@ -139,11 +139,14 @@ impl Launcher {
             queue: job.queue.as_ref().map_or(0, |queue| queue.id.0),
             function: name.unwrap_or_default().to_owned(),
             idle_reason: idle_reason.map(ToString::to_string).unwrap_or_default(),
+            counted_since_ms: self.host.now().0,
+            first_term: job.term,
             ..JobReport::default()
         };
         let label = match &job.kind {
             JobKind::Mapping(mapping) => {
                 description.queue_arn.clone_from(&mapping.queue_arn);
+                description.is_paused = !mapping.is_enabled;
                 format!("{} -> {}", mapping.queue_arn, description.function)
             }
             JobKind::Subscription(arn) => {
@@ -164,6 +167,9 @@ impl Launcher {
         flow: FlowControl,
         stop: watch::Receiver<bool>,
     ) -> Result<Task, IdleReason> {
+        if matches!(&job.kind, JobKind::Mapping(mapping) if !mapping.is_enabled) {
+            return Ok(async {}.boxed());
+        }
         let queue = job.queue.as_ref().ok_or(IdleReason::NoQueue)?;
         if let Some(denial) = &job.denial {
             return Err(IdleReason::Denied(denial.clone()));

@@ -6,6 +6,7 @@
 //! is safe, because they are ordinary competing consumers. A schedule group runs on the leader of the
 //! shard that stores its schedules.
 
+mod handover;
 mod jobs;
 mod launcher;
 mod owners;
@@ -30,6 +31,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
+use self::handover::Handovers;
 use self::jobs::{Job, JobKind};
 use self::launcher::{IdleReason, Launcher};
 use crate::dispatch::FlowControl;
@@ -74,6 +76,7 @@ pub struct Runner {
     mapping_denial: MappingPolicy,
     launcher: Launcher,
     jobs: BTreeMap<String, AssignedJob>,
+    handovers: Arc<Handovers>,
     /// The tasks of the assigned jobs, and of stopped jobs that are finishing their calls.
     tasks: JoinSet<()>,
 }
@@ -105,6 +108,7 @@ impl Runner {
             launcher: Launcher::new(Arc::clone(&host), options),
             host,
             jobs: BTreeMap::new(),
+            handovers: Arc::default(),
             tasks: JoinSet::new(),
         }
     }
@@ -119,19 +123,25 @@ impl Runner {
     async fn run_until(mut self, shutdown: BoxFuture<'static, ()>) {
         let (host, started_at) = (Arc::clone(&self.host), self.started_at);
         let schedules = Arc::clone(&self.launcher.schedules);
+        let handovers = Arc::clone(&self.handovers);
         tokio::select! {
             biased;
             () = shutdown => {}
             () = schedules.watch_clock() => {}
             () = self.follow_assignments() => {}
+            () = handovers.run(&*host) => {}
             () = owners::run(&*host) => {}
             () = repair::run(&*host) => {}
             () = saved_state::run(&*host) => {}
             () = upgrade::run(&*host, started_at) => {}
         }
+        self.release_moved(&Assignment::default());
         self.jobs.clear();
         let finished = async { while self.tasks.join_next().await.is_some() {} };
-        if timeout(SHUTDOWN_GRACE, finished).await.is_err() {
+        let is_finished = timeout(SHUTDOWN_GRACE, finished).await.is_ok();
+        // This skips the jobs whose calls are abandoned below, because their counts are incomplete.
+        handovers.finish(&*host).await;
+        if !is_finished {
             tracing::warn!("stopping without waiting any longer for functions and HTTP endpoints");
             self.tasks.shutdown().await;
             // Give the node time to undo the receives of the abandoned calls.
@@ -148,6 +158,7 @@ impl Runner {
                 next = self.host.next_assignment(&seen) => seen = next,
                 () = sleep(AUTHORIZATION_INTERVAL), if self.jobs.values().any(is_mapping) => {}
             }
+            self.release_moved(&seen);
             let started_at = Instant::now();
             let denial_of = |mapping: &Mapping, queue: &QueueInfo| {
                 (self.mapping_denial)(mapping, queue, is_granted(mapping, queue, self.started_at))
@@ -167,6 +178,20 @@ impl Runner {
         }
     }
 
+    /// Stops the jobs of the functions for which this node's term has ended, and hands their counts
+    /// over.
+    fn release_moved(&mut self, assignment: &Assignment) {
+        let has_moved = |_: &String, AssignedJob { job, .. }: &mut AssignedJob| {
+            let function = job.function.as_ref();
+            function.is_some_and(|it| assignment.runner_term(it.name()) != Some(job.term))
+        };
+        for (id, moved) in self.jobs.extract_if(.., has_moved) {
+            if let Some(activity) = self.host.push_activity().remove(&id) {
+                self.handovers.add(activity, moved.job.term);
+            }
+        }
+    }
+
     /// Stops the jobs that have changed or are no longer assigned, and starts the new ones. Returns
     /// `false` if a job could not be started and should be tried again.
     fn reconcile(&mut self, assigned: BTreeMap<String, Job>) -> bool {
@@ -181,7 +206,10 @@ impl Runner {
             if is_held || self.jobs.get(&id).is_some_and(|old| old.job == job) {
                 continue;
             }
-            if activity.job(&id).is_none() {
+            if (self.jobs.get(&id)).is_some_and(|old| old.job.function != job.function) {
+                // The calls to one function must not be attributed to another.
+                activity.remove(&id);
+            } else if activity.job(&id).is_none() {
                 saved_state::resume(&*self.host, &id);
             }
             let flow = self

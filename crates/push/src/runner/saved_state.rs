@@ -19,6 +19,8 @@ const SAVE_INTERVAL_MS: u64 = 60_000;
 /// A state is forgotten once its job has had no failure for this long. This also removes the states
 /// of deleted jobs.
 const KEPT_MS: u64 = 24 * 60 * 60 * 1000;
+/// Counts that no runner has inherited are forgotten after this time.
+const COUNTS_KEPT_MS: u64 = 60 * 60 * 1000;
 const STATES_MAX: usize = 1_000;
 const CHANGES_PER_ROUND_MAX: usize = 16;
 
@@ -60,13 +62,17 @@ async fn round(host: &dyn PushHost) -> Result<(), ChangeError> {
     let mut ids = Vec::from_iter(failing.chain(drops.keys().chain(saved.keys()).cloned()));
     ids.sort_unstable();
     ids.dedup();
+    let is_inherited = |state: &JobState| {
+        let counts = state.counts.as_ref();
+        counts.is_some_and(|it| activity.inherit(it, state.last_term))
+    };
     let (mut change, is_full) = (Change::default(), saved.len() >= STATES_MAX);
     for id in ids {
         let old = saved.remove(&id);
         let new = match activity.job(&id) {
             Some(job) => state_of(job, drops.remove(&id), now),
-            // The job runs on another node, or no longer exists.
-            None => old.clone(),
+            // The job runs on another node or no longer exists, or the state is a handover.
+            None => old.clone().filter(|it| !is_inherited(it)),
         };
         match (old, new.filter(|it| is_recent(it, now))) {
             (Some(_), None) => change = change.remove(&job_state(&id)),
@@ -108,10 +114,14 @@ fn state_of(job: JobReport, drops: Option<DropReport>, now: Timestamp) -> Option
         failures: Some(failures),
         drops,
         saved_at_ms: now.0,
+        ..JobState::default()
     })
 }
 
 fn is_recent(state: &JobState, now: Timestamp) -> bool {
+    if state.counts.is_some() {
+        return now.ms_since(Timestamp(state.saved_at_ms)) < COUNTS_KEPT_MS;
+    }
     let failed_at_ms = state.failures.as_ref().map_or(0, |it| it.last_error_at_ms);
     now.ms_since(Timestamp(failed_at_ms)) < KEPT_MS
 }

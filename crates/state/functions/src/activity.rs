@@ -34,7 +34,7 @@ pub struct CallMetrics {
     /// The number of completed calls, including errors and throttles.
     pub calls: Counter,
     pub errors: Counter,
-    /// The number of calls that found the function throttled or unavailable.
+    /// The number of calls that the function rejected with HTTP 429.
     pub throttles: Counter,
     pub durations: DurationHistogram,
     /// The number of messages that were processed successfully.
@@ -84,6 +84,11 @@ impl Activity {
         report.queue = description.queue;
         report.function = description.function;
         report.idle_reason = description.idle_reason;
+        report.is_paused = description.is_paused;
+        if report.counted_since_ms == 0 {
+            report.counted_since_ms = description.counted_since_ms;
+            report.first_term = description.first_term;
+        }
         job.clone()
     }
 
@@ -100,6 +105,37 @@ impl Activity {
         let mut jobs = self.jobs.lock();
         let job = jobs.entry(saved.id.clone()).or_default();
         *job.report.lock() = saved;
+    }
+
+    /// Adds the counts of an earlier runner, whose last term was `last_term`, to those of a job.
+    /// Returns `false` if they may still be needed, here or on another node.
+    pub fn inherit(&self, earlier: &JobReport, last_term: u64) -> bool {
+        let jobs = self.jobs.lock();
+        let Some(mut own) = jobs.get(&earlier.id).map(|job| job.report.lock()) else {
+            return false;
+        };
+        if own.first_term != last_term + 1 {
+            // If the job is running without a new term, a later runner could not detect the gap.
+            return own.first_term <= last_term;
+        }
+        if own.calls == 0 && own.last_error_at_ms <= earlier.last_error_at_ms {
+            own.consecutive_failures = earlier.consecutive_failures;
+            own.failing_since_ms = earlier.failing_since_ms;
+        }
+        if own.last_error_at_ms < earlier.last_error_at_ms {
+            own.last_error.clone_from(&earlier.last_error);
+            own.last_error_at_ms = earlier.last_error_at_ms;
+        }
+        own.calls += earlier.calls;
+        own.errors += earlier.errors;
+        own.throttles += earlier.throttles;
+        (own.counted_since_ms, own.first_term) = (earlier.counted_since_ms, earlier.first_term);
+        true
+    }
+
+    /// Unregisters a job. Its calls in progress are still recorded in the returned statistics.
+    pub fn remove(&self, id: &str) -> Option<JobActivity> {
+        self.jobs.lock().remove(id)
     }
 
     /// Unregisters the jobs for whose IDs `is_kept` returns `false`.
@@ -150,12 +186,17 @@ impl Activity {
     }
 }
 
-/// Returns `true` if a job is idle or its calls keep failing.
+/// Returns `true` if a job that is not paused is idle, or its calls keep failing.
 pub fn has_problem(job: &JobReport) -> bool {
-    !job.idle_reason.is_empty() || job.consecutive_failures >= FAILURES_REPORTED
+    !job.is_paused && (!job.idle_reason.is_empty() || job.consecutive_failures >= FAILURES_REPORTED)
 }
 
 impl JobActivity {
+    /// Returns the report once no clone remains that could change it.
+    pub fn final_report(&self) -> Option<JobReport> {
+        (Arc::strong_count(&self.report) == 1).then(|| self.report.lock().clone())
+    }
+
     /// Adds to one of the counters of the job's function and topic.
     pub fn count(&self, counter: fn(&CallMetrics) -> &Counter, count: usize) {
         for metrics in &self.metrics {
@@ -218,5 +259,41 @@ impl JobActivity {
         let error: String = error.chars().take(ERROR_CHARACTERS_MAX).collect();
         let mut report = self.report.lock();
         (report.last_error, report.last_error_at_ms) = (printable::line(&error).into(), now.0);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn runner(first_term: u64, results: &[CallResult<'_>]) -> (Activity, JobReport) {
+        let (activity, now) = (Activity::default(), Timestamp(1_000 + first_term));
+        let description = JobReport {
+            id: "job".to_owned(),
+            counted_since_ms: now.0,
+            first_term,
+            ..JobReport::default()
+        };
+        let job = activity.register(description, Vec::new());
+        for result in results {
+            job.record_call(*result, Duration::ZERO, now);
+        }
+        let report = job.report.lock().clone();
+        (activity, report)
+    }
+
+    #[test]
+    fn counts_are_inherited_once_and_never_across_a_missing_term() {
+        let first = runner(1, &[CallResult::Error("broken")]).1;
+        let second = runner(2, &[CallResult::Success]).1;
+        let third = runner(3, &[CallResult::Success]).0;
+        let counts = || (third.job("job")).map(|it| (it.calls, it.errors, it.counted_since_ms));
+        assert!(!third.inherit(&first, 1));
+        assert_eq!(counts(), Some((1, 0, 1_003)));
+        assert!(third.inherit(&second, 2) && third.inherit(&first, 1));
+        assert!(third.inherit(&second, 2) && third.inherit(&first, 1));
+        assert_eq!(counts(), Some((3, 1, 1_001)));
+        let failure = (third.job("job")).map(|it| (it.last_error, it.consecutive_failures));
+        assert_eq!(failure, Some(("broken".to_owned(), 0)));
     }
 }

@@ -65,16 +65,16 @@ pub struct Assignment {
     pub metadata_version: u64,
     /// Whether this node leads the metadata group.
     pub leads_metadata: bool,
-    /// For each shard, whether this node leads it.
-    pub leads_shard: Vec<bool>,
+    /// For each shard, the Raft term in which this node leads it. The term is 0 if the node only
+    /// stands in for the leader.
+    pub shard_terms: Vec<Option<u64>>,
 }
 
 impl Assignment {
-    /// Returns `true` if this node is the runner for `key`, which is the name of a function or the
+    /// Returns the term if this node is the runner for `key`, which is the name of a function or the
     /// ARN of a subscription. All nodes must choose the same shard, so the hash must never change.
-    pub fn is_runner_of(&self, key: &str) -> bool {
+    pub fn runner_term(&self, key: &str) -> Option<u64> {
         let hash = XxHash3_64::oneshot(key.as_bytes());
-        let shard = hash.checked_rem(self.leads_shard.len() as u64);
-        shard.is_some_and(|shard| self.leads_shard[shard as usize])
+        self.shard_terms[hash.checked_rem(self.shard_terms.len() as u64)? as usize]
     }
 }

@@ -58,12 +58,13 @@ fn write_functions(encoder: &mut MetricsEncoder<'_>, all: &[Series<'_>]) -> fmt:
     )?;
     encoder.counters(
         "squorum_function_errors",
-        "Number of calls that ended in a function error or a timeout",
+        "Number of calls that failed, timed out, reported a failed item or found the function \
+         unavailable",
         select(all, |it| it.errors),
     )?;
     encoder.counters(
         "squorum_function_throttles",
-        "Number of calls that found the function throttled or unavailable",
+        "Number of calls that the function throttled with HTTP 429",
         select(all, |it| it.throttles),
     )?;
     encoder.duration_series(
@@ -107,7 +108,7 @@ fn write_subscriptions(encoder: &mut MetricsEncoder<'_>, all: &[Series<'_>]) -> 
     )?;
     encoder.counters(
         "squorum_subscription_throttles",
-        "Number of calls that found a subscribed function throttled or unavailable",
+        "Number of calls that a subscribed function throttled with HTTP 429",
         select(all, |it| it.throttles),
     )?;
     encoder.duration_series(

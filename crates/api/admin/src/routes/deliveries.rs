@@ -86,6 +86,7 @@ fn describe(job: Option<&(NodeId, JobReport)>, messages: QueueMessages) -> Deliv
     let job = job.map(|(_, job)| job.clone()).unwrap_or_default();
     let state = match runner {
         None => DeliveryState::Unassigned,
+        Some(_) if job.is_paused => DeliveryState::Unassigned,
         Some(_) if !job.idle_reason.is_empty() => DeliveryState::Idle,
         Some(_) if has_problem(&job) => DeliveryState::Failing,
         Some(_) => DeliveryState::Running,
@@ -99,6 +100,7 @@ fn describe(job: Option<&(NodeId, JobReport)>, messages: QueueMessages) -> Deliv
         calls: job.calls,
         errors: job.errors,
         throttles: job.throttles,
+        counted_since_ms: (job.counted_since_ms > 0).then_some(job.counted_since_ms),
         failing_since_ms: (job.consecutive_failures > 0).then_some(job.failing_since_ms),
         last_error_at_ms: (!job.last_error.is_empty()).then_some(job.last_error_at_ms),
         last_error: Some(job.last_error).filter(|text| !text.is_empty()),

@@ -28,12 +28,12 @@ const PAGE_LENGTH: usize = 100;
 
 pub(crate) async fn list(State(state): State<AdminState>) -> Response {
     match functions(&state).await {
-        Ok(functions) => json(&FunctionList { functions }),
+        Ok(list) => json(&list),
         Err(error) => rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
     }
 }
 
-async fn functions(state: &AdminState) -> Result<Vec<FunctionDetails>, Unavailable> {
+async fn functions(state: &AdminState) -> Result<FunctionList, Unavailable> {
     let running = synchronized_node(state).await?;
     let gateway = &**running.node.gateway();
     let (settings, deliveries) = (
@@ -63,7 +63,11 @@ async fn functions(state: &AdminState) -> Result<Vec<FunctionDetails>, Unavailab
             .or_default()
             .push(TriggerDetails { trigger, delivery });
     }
-    let outcomes = running.node.monitor.outcomes_last_minute().await;
+    let monitor = &running.node.monitor;
+    let (outcomes, complete_since) = tokio::join!(
+        monitor.outcomes_last_minute(),
+        monitor.outcomes_complete_since()
+    );
     let rank = |it: &TriggerDetails| (it.delivery.state, Reverse(it.delivery.oldest_age_seconds));
     let mut functions = Vec::from_iter(by_name.into_iter().map(|(name, mut triggers)| {
         triggers.sort_by(|one, other| one.trigger.source.cmp(&other.trigger.source));
@@ -76,7 +80,10 @@ async fn functions(state: &AdminState) -> Result<Vec<FunctionDetails>, Unavailab
         }
     }));
     functions.sort_by_key(|it| (it.triggers.is_empty(), it.triggers.first().map(rank)));
-    Ok(functions)
+    Ok(FunctionList {
+        functions,
+        outcomes_complete_since_ms: complete_since.map(|time| time.0),
+    })
 }
 
 fn definition(settings: &FunctionSettings) -> FunctionDefinition {
@@ -101,6 +108,7 @@ pub(super) async fn mappings(store: &dyn Records) -> Result<Vec<Trigger>, Unavai
         let mapping = mapping?;
         triggers.push(Trigger {
             kind: TriggerKind::Mapping,
+            mapping_arn: squorum_functions::records::arn_of(&mapping).map(|arn| arn.to_string()),
             id: mapping.uuid,
             source: mapping.queue_arn,
             function: mapping.function_arn,
@@ -129,6 +137,7 @@ async fn subscriptions(store: &dyn Records) -> Result<Vec<Trigger>, Unavailable>
             triggers.push(Trigger {
                 kind: TriggerKind::Subscription,
                 id: it.arn,
+                mapping_arn: None,
                 source: arn.topic.to_string(),
                 function: it.function_arn,
                 is_enabled: true,

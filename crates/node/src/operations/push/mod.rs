@@ -125,16 +125,17 @@ impl Gateway {
         let leads_metadata = is_active && meta.group.leadership().ready_to_serve;
         // The leader of the metadata group stands in for a shard that has lost its majority, because
         // the jobs of that shard mostly read queues on other shards.
-        let leads = shards.iter().map(|shard| match shard.is_available() {
-            true => shard
-                .replica()
-                .is_some_and(|it| it.group.leadership().ready_to_serve),
-            false => leads_metadata,
+        let terms = shards.iter().map(|shard| match shard.is_available() {
+            true => {
+                let leadership = shard.replica()?.group.leadership();
+                (is_active && leadership.ready_to_serve).then_some(leadership.term)
+            }
+            false => leads_metadata.then_some(0),
         });
         Assignment {
             metadata_version: meta.group.applied_index().unwrap_or_default(),
             leads_metadata,
-            leads_shard: leads.map(|leads| is_active && leads).collect(),
+            shard_terms: terms.collect(),
         }
     }
 

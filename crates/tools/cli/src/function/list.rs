@@ -9,7 +9,8 @@ use squorum_client::connection::ConnectionArguments;
 use squorum_client::output::{Output, OutputArguments, json_line, print_result, render};
 use squorum_client::transport::TIMEOUT;
 use squorum_client::{RequestError, table};
-use squorum_types::{AccountId, Region};
+use squorum_types::calendar::iso_8601;
+use squorum_types::{AccountId, Region, Timestamp};
 
 use crate::node_names::NodeNames;
 use crate::queue::duration;
@@ -77,6 +78,7 @@ fn triggers_table(all: &FunctionList, nodes: &NodeNames) -> String {
         "CALLS",
         "ERRORS",
         "THROTTLES",
+        "COUNTED SINCE",
         "LAST ERROR",
     ]);
     for function in &all.functions {
@@ -92,6 +94,7 @@ fn triggers_table(all: &FunctionList, nodes: &NodeNames) -> String {
                 &delivery.calls.to_string(),
                 &delivery.errors.to_string(),
                 &delivery.throttles.to_string(),
+                &delivery.counted_since_ms.map_or("-".to_owned(), time),
                 last_error(delivery),
             ]);
         }
@@ -108,6 +111,10 @@ fn source(trigger: &Trigger) -> String {
         (Some((_, name)), TriggerKind::Subscription) => format!("topic {name}"),
         (None, _) => trigger.source.clone(),
     }
+}
+
+fn time(ms: u64) -> String {
+    iso_8601(Timestamp(ms).to_utc_or_epoch())
 }
 
 fn state(delivery: &Delivery) -> &str {
