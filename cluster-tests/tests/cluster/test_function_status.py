@@ -33,7 +33,7 @@ def node_arguments(web):
 
 @pytest.fixture(scope="module")
 def shared_nodes(healthy_cluster):
-    # A runner's counts are reset when its shard's leadership moves.
+    # A runner's counts are briefly incomplete when its shard's leadership moves.
     wait_for(healthy_cluster.is_balanced)
     return healthy_cluster.nodes
 

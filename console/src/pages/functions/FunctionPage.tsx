@@ -1,9 +1,10 @@
 import { useState } from "preact/hooks";
 import { admin } from "../../api/admin";
+import { now } from "../../api/clock";
 import type { FunctionDetails, TriggerDetails } from "../../api/types";
 import { type Outcome, OutcomeCharts, outcomeStats } from "../../charts/outcomes";
-import { count, duration } from "../../lib/format";
-import { usePoll } from "../../lib/poll";
+import { count, duration, NONE, nearTime } from "../../lib/format";
+import { isStale, type Polled, usePoll } from "../../lib/poll";
 import { Loaded, Panel, Stale } from "../../ui/Panel";
 import { ArnLink, Badge, Count, Empty, PageHeader, Stats } from "../../ui/parts";
 import { type Column, Pager, Table } from "../../ui/Table";
@@ -18,6 +19,11 @@ import { backlogOf, FunctionStatus, oldestOf } from "./summary";
 const PAGE_SIZE = 25;
 /** The node does not count a mapping's dead letters for the function. The flow shows them instead. */
 const OUTCOMES: Outcome[] = ["delivered", "filtered", "failed", "dropped"];
+
+/** Only the runner knows the counts. */
+function counted(field: "calls" | "errors" | "throttles") {
+  return ({ delivery }: TriggerDetails) => (delivery.runner ? <Count value={delivery[field]} /> : NONE);
+}
 
 const COLUMNS: Column<TriggerDetails>[] = [
   {
@@ -36,12 +42,13 @@ const COLUMNS: Column<TriggerDetails>[] = [
     cell: ({ delivery }) => <StatusBadge status={statusOfDelivery(delivery)} />,
   },
   { title: "Backlog", class: "number wide", cell: ({ delivery }) => <Count value={delivery.backlog} /> },
-  { title: "Calls", class: "number wide", cell: ({ delivery }) => <Count value={delivery.calls} /> },
-  { title: "Errors", class: "number wide", cell: ({ delivery }) => <Count value={delivery.errors} /> },
+  { title: "Calls", class: "number wide", cell: counted("calls") },
+  { title: "Errors", class: "number wide", cell: counted("errors") },
+  { title: "Throttles", class: "number widest", cell: counted("throttles") },
   {
-    title: "Throttles",
-    class: "number widest",
-    cell: ({ delivery }) => <Count value={delivery.throttles} />,
+    title: "Counted since",
+    class: "wide",
+    cell: ({ delivery: { counted_since_ms: ms } }) => (ms ? nearTime(ms, now()) : NONE),
   },
   {
     title: "Actions",
@@ -51,10 +58,10 @@ const COLUMNS: Column<TriggerDetails>[] = [
   },
 ];
 
-function Triggers({ triggers }: { triggers: TriggerDetails[] }) {
+function Triggers({ triggers, source }: { triggers: TriggerDetails[]; source: Polled<unknown> }) {
   const [page, setPage] = useState(0);
   return (
-    <Panel title="Triggers" note={triggers.length > 0 && count(triggers.length)}>
+    <Panel title="Triggers" note={triggers.length > 0 && count(triggers.length)} source={source}>
       {triggers.length ? (
         <Table
           label="Triggers"
@@ -88,9 +95,11 @@ function Settings({ details: { settings } }: { details: FunctionDetails }) {
 export function FunctionPage({ name }: { name: string }) {
   const source = usePoll(admin.functions);
   const details = source.data?.functions.find((it) => it.name === name);
+  const completeSinceMs = source.data?.outcomes_complete_since_ms;
+  const staleClass = isStale(source) ? "stale" : undefined;
   const badges = (
     <>
-      {details && <FunctionStatus details={details} />}
+      <span class={staleClass}>{details && <FunctionStatus details={details} />}</span>
       <Stale source={source} />
     </>
   );
@@ -104,17 +113,25 @@ export function FunctionPage({ name }: { name: string }) {
       />
       {details ? (
         <>
-          <Triggers triggers={details.triggers} />
+          <Triggers triggers={details.triggers} source={source} />
           {details.last_minute && (
             <>
-              <Stats
-                items={[
-                  ...outcomeStats(OUTCOMES, details.last_minute),
-                  ["Backlog", count(backlogOf(details))],
-                  ["Oldest", duration(oldestOf(details))],
-                ]}
-              />
+              <div class={staleClass}>
+                <Stats
+                  items={[
+                    ...outcomeStats(OUTCOMES, details.last_minute),
+                    ["Backlog", count(backlogOf(details))],
+                    ["Oldest", duration(oldestOf(details))],
+                  ]}
+                />
+              </div>{" "}
               <OutcomeCharts shown={OUTCOMES} load={(signal) => admin.functionHistory(name, signal)} />
+              {completeSinceMs && (
+                <p class="muted">
+                  The rates and charts are complete since {nearTime(completeSinceMs, now())}, when a node last
+                  started or stopped.
+                </p>
+              )}
             </>
           )}
           <FlowPanel

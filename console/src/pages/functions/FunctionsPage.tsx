@@ -2,7 +2,7 @@ import { admin } from "../../api/admin";
 import type { FunctionDetails } from "../../api/types";
 import { duration, plural } from "../../lib/format";
 import { replaceRoute } from "../../lib/navigation";
-import { usePoll } from "../../lib/poll";
+import { isStale, usePoll } from "../../lib/poll";
 import { functionHref, href, type Params } from "../../lib/routes";
 import { SearchBox } from "../../ui/form";
 import { Loaded, Stale } from "../../ui/Panel";
@@ -48,7 +48,7 @@ export function FunctionsPage({ params }: { params: Params }) {
   return (
     <>
       <PageHeader title="Functions" badges={<Stale source={source} />} />
-      <div class="panel">
+      <div class={isStale(source) ? "panel stale" : "panel"}>
         <div class="toolbar">
           <SearchBox
             label="Search functions and sources"

@@ -1,10 +1,12 @@
 import { updateMapping } from "../../api/aws";
+import { type Need, useRefusal } from "../../api/permissions";
 import type { TriggerDetails } from "../../api/types";
 import { functionName, parseArn } from "../../lib/resource";
 import { Button } from "../../ui/Button";
 import { FormDialog, openDialog } from "../../ui/Dialog";
 import { notify } from "../../ui/Toasts";
 import { Named } from "../queue/destructive";
+import { explainRefusal } from "./refusal";
 
 interface Props {
   mapping: TriggerDetails;
@@ -16,7 +18,11 @@ function MappingDialog({ mapping, isPausing }: Props) {
   const name = functionName(mapping.function);
   const verb = isPausing ? "Pause" : "Resume";
   const submit = async () => {
-    await updateMapping(queue, mapping.id, { Enabled: !isPausing });
+    const scope = parseArn(mapping.mapping_arn ?? mapping.source);
+    await updateMapping(scope, mapping.id, { Enabled: !isPausing }).catch((error: Error) => {
+      error.message = explainRefusal(error.message, queue.name);
+      throw error;
+    });
     notify(`${verb}d the mapping from ${queue.name} to ${name}.`);
   };
   return (
@@ -32,12 +38,26 @@ function MappingDialog({ mapping, isPausing }: Props) {
   );
 }
 
+/** Returns the first need that the user lacks. To resume a mapping, the user must be able to do its work. */
+function useUnmetNeed({ mapping, isPausing }: Props): Need | undefined {
+  const needs: (Need | undefined)[] = [
+    mapping.mapping_arn ? [mapping.mapping_arn, "lambda:UpdateEventSourceMapping"] : undefined,
+    isPausing
+      ? undefined
+      : [mapping.source, "sqs:ReceiveMessage", "sqs:DeleteMessage", "sqs:GetQueueAttributes"],
+    isPausing ? undefined : [mapping.function, "lambda:InvokeFunction"],
+  ];
+  return needs[needs.map(useRefusal).findIndex(Boolean)];
+}
+
 function ChangeButton({ mapping, isPausing }: Props) {
   const verb = isPausing ? "Pause" : "Resume";
+  const needs = useUnmetNeed({ mapping, isPausing });
   return (
     <Button
       icon={isPausing ? "pause" : "play"}
       label={`${verb} the mapping of ${parseArn(mapping.source).name}`}
+      needs={needs}
       onClick={() => openDialog(<MappingDialog mapping={mapping} isPausing={isPausing} />)}
     >
       {verb}
@@ -46,8 +66,8 @@ function ChangeButton({ mapping, isPausing }: Props) {
 }
 
 /**
- * Pauses or resumes a mapping, which needs `lambda:UpdateEventSourceMapping`. A paused mapping is a
- * disabled one, so a tool such as Terraform may enable it again. Resuming an idle one takes it over.
+ * Pauses or resumes a mapping. A paused mapping is a disabled one, so a tool such as Terraform may
+ * enable it again. Resuming an idle one takes it over.
  */
 export function MappingButton({ mapping }: { mapping: TriggerDetails }) {
   return (

@@ -1,8 +1,7 @@
 // The state of a function across all of its triggers.
 import type { FunctionDetails } from "../../api/types";
-import { count } from "../../lib/format";
 import { Badge } from "../../ui/parts";
-import { statusOfDelivery } from "./status";
+import { statusOfFunction } from "./status";
 
 export const backlogOf = ({ triggers }: FunctionDetails) =>
   triggers.reduce((sum, { delivery }) => sum + delivery.backlog, 0);
@@ -12,16 +11,7 @@ export function oldestOf({ triggers }: FunctionDetails): number | null {
   return ages.length ? ages.reduce((a, b) => Math.max(a, b)) : null;
 }
 
-/** The node lists the worst trigger first. */
-export function FunctionStatus({ details: { triggers } }: { details: FunctionDetails }) {
-  const worst = triggers.find(({ delivery }) => delivery.state !== "running") ?? triggers[0];
-  if (!worst) return <Badge>unused</Badge>;
-  const { label, tone } = statusOfDelivery(worst.delivery);
-  const affected = triggers.filter(({ delivery }) => delivery.state === worst.delivery.state).length;
-  return (
-    <Badge tone={tone}>
-      {affected < triggers.length && `${count(affected)} of ${count(triggers.length)} `}
-      {label}
-    </Badge>
-  );
+export function FunctionStatus({ details }: { details: FunctionDetails }) {
+  const status = statusOfFunction(details.triggers);
+  return <Badge tone={status?.tone}>{status?.label ?? "unused"}</Badge>;
 }
