@@ -34,7 +34,7 @@ def test_create_send_purge_and_delete_a_queue(console, scene):
     console.button("Create queue").click()
     console.field("Name").fill("not valid!")
     console.submit("Create queue")
-    expect(console.dialog.get_by_role("alert")).to_contain_text("alphanumeric")
+    expect(console.dialog.get_by_role("alert")).to_contain_text("letters, digits")
     console.field("Name").fill("orders")
     console.save("Create queue")
     expect(console.heading("orders")).to_be_visible()

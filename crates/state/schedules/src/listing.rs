@@ -43,11 +43,11 @@ pub async fn list(
 ) -> Result<Page, ScheduleError> {
     let mut schedules = Vec::new();
     let add = |group: &GroupArn, name: &str, summary| {
-        let has_room = schedules.len() < count_max;
-        if has_room {
+        let has_capacity = schedules.len() < count_max;
+        if has_capacity {
             schedules.extend(group.schedule(name).map(|arn| (arn, summary)));
         }
-        has_room
+        has_capacity
     };
     let next = scan(store, query, |reads, _| reads < PAGE_READS_MAX, add).await?;
     Ok(Page { schedules, next })
