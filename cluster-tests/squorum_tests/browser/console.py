@@ -103,6 +103,12 @@ class Console:
         self.button("More actions").click()
         self.main.get_by_role("menuitem", name=name, exact=True).click()
 
+    def act_on_listed(self, queue: str, action: str) -> None:
+        """Selects the listed messages of a queue, and starts an action on them."""
+        self.open(queue_route(queue, "messages"))
+        self.main.get_by_role("checkbox", name="Select all listed messages").check()
+        self.button(action).click()
+
     def link(self, name: str) -> Locator:
         return self.main.get_by_role("link", name=name, exact=True)
 

@@ -16,12 +16,6 @@ pytestmark = pytest.mark.xdist_group("console")
 LONG = pytest.mark.long("needs a browser for a rare case")
 
 
-def act_on_listed(console, queue, action: str) -> None:
-    console.open(queue_route(queue.name, "messages"))
-    console.main.get_by_role("checkbox", name="Select all listed messages").check()
-    console.button(action).click()
-
-
 def export(console, button: str) -> list[str]:
     with console.page.expect_download() as download:
         console.dialog_button(button).click()
@@ -119,7 +113,7 @@ def test_a_repeated_send_or_resend_stores_one_message(console, scene):
     scene.wait_for_bodies(queue, "first")
 
     lose_next_response(console)
-    act_on_listed(console, queue, "Edit and resend")
+    console.act_on_listed(queue.name, "Edit and resend")
     console.field("Body").fill("edited")
     console.submit("Resend 1 message")
     expect(console.dialog.get_by_role("alert")).to_contain_text("It may have been sent.")
@@ -134,7 +128,7 @@ def test_a_bulk_resend_continues_after_a_lost_response(console, scene):
     for body in ("a old", "b old"):
         queue.send(body, group="g", id=body[0])
     lose_next_response(console)
-    act_on_listed(console, queue, "Edit and resend")
+    console.act_on_listed(queue.name, "Edit and resend")
     console.field("Find in each body").fill("old")
     console.field("Replace with").fill("new")
     console.submit("Resend 2 messages")
@@ -151,7 +145,7 @@ def test_content_based_deduplication_applies(console, scene):
     queue = scene.queue("jobs.fifo")
     queue.set(ContentBasedDeduplication="true")
     console.open(queue_route(queue.name))
-    for outcome in ("was discarded if its body", "discarded the message as a duplicate"):
+    for outcome in ("a duplicate only if its body", "discarded the message as a duplicate"):
         send(console, "same")
         expect(console.page.get_by_text(outcome)).to_be_visible()
     scene.wait_for_bodies(queue, "same")
@@ -161,7 +155,7 @@ def test_content_based_deduplication_applies(console, scene):
 def test_a_rejected_resend_keeps_the_edit_and_names_the_field(console, scene):
     queue = scene.queue("orders", "original")
     queue.set(MaximumMessageSize="1024")
-    act_on_listed(console, queue, "Edit and resend")
+    console.act_on_listed(queue.name, "Edit and resend")
     alert = console.dialog.get_by_role("alert")
     console.field("Body").fill("x" * 2000)
     console.submit("Resend 1 message")
@@ -181,7 +175,7 @@ def test_a_rejected_resend_keeps_the_edit_and_names_the_field(console, scene):
 def test_a_resend_first_tells_of_a_message_that_was_redriven(console, scene, total):
     bodies = [f"m{number}" for number in range(total)]
     source, dead = scene.dead_letters("orders", *bodies)
-    act_on_listed(console, dead, "Edit and resend")
+    console.act_on_listed(dead.name, "Edit and resend")
     path = f"/queues/{client.ACCOUNT}/{dead.name}/messages/redrive"
     selection = {"positions": [scene.messages(dead)[0]["Position"]]}
     assert console.page.request.post(console.base + path, data=selection).ok

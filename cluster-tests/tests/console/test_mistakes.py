@@ -16,16 +16,10 @@ pytestmark = pytest.mark.xdist_group("console")
 LONG = pytest.mark.long("needs a browser for a rare case")
 
 
-def act_on_listed(console, queue, action: str) -> None:
-    console.open(queue_route(queue.name, "messages"))
-    console.main.get_by_role("checkbox", name="Select all listed messages").check()
-    console.button(action).click()
-
-
 def test_a_resent_fifo_message_is_never_deduplicated(console, scene):
     queue = scene.queue("jobs.fifo")
     queue.send("original", group="g", id="a")
-    act_on_listed(console, queue, "Edit and resend")
+    console.act_on_listed(queue.name, "Edit and resend")
     console.field("Body").fill("edited")
     expect(console.field("Deduplication ID")).to_have_count(0)
     console.field("Delete the originals").check()
@@ -38,7 +32,7 @@ def test_a_resent_fifo_message_is_never_deduplicated(console, scene):
     console.field("Group ID").fill("g")
     console.field("Deduplication ID").fill("a")
     console.save("Send")
-    expect(console.page.get_by_text("was discarded if its deduplication ID")).to_be_visible()
+    expect(console.page.get_by_text("a duplicate only if its deduplication ID")).to_be_visible()
     scene.wait_for_bodies(queue, "edited")
 
 
@@ -73,7 +67,7 @@ def test_a_resend_stops_when_an_original_cannot_be_deleted(scene, open_console):
     console.open()
     console.sign_in(key)
     expect(console.heading("Overview")).to_be_visible()
-    act_on_listed(console, queue, "Edit and resend")
+    console.act_on_listed(queue.name, "Edit and resend")
     console.field("Delete the originals").check()
     console.submit("Resend 3 messages", confirm="orders")
     expect(console.dialog).to_contain_text("not authorized")
@@ -89,7 +83,7 @@ def test_a_resend_skips_and_names_invalid_copies(console, scene, replacement, in
     queue = scene.queue("orders", "price X", invalid, "other")
     scene.sqs.set_queue_attributes(QueueUrl=queue.url, Attributes={"MaximumMessageSize": "1024"})
     (skipped,) = [it["MessageId"] for it in scene.messages(queue) if it["Body"] == invalid]
-    act_on_listed(console, queue, "Edit and resend")
+    console.act_on_listed(queue.name, "Edit and resend")
     console.field("Find in each body").fill("X")
     console.field("Replace with").fill(replacement)
     console.field("Delete the originals").check()
@@ -124,7 +118,7 @@ def test_unreachable_nodes_are_not_shown_as_working(tmp_path, open_console):
 
         cluster.kill(1)
         health = console.region("Health")
-        expect(health).to_contain_text(f"{groups.count()} Raft groups have no working leader")
+        expect(health).to_contain_text("It reaches only 1 of 3 nodes")
         expect(health.get_by_text("Start the unreachable members")).to_have_count(1)
         expect(
             groups.filter(has_not_text=re.compile("no leader|stalled|is unreachable|no quorum"))
@@ -144,7 +138,7 @@ def test_an_existing_queue_or_topic_is_not_reported_as_created(console, scene):
         console.field("Name").fill("taken")
         console.submit(f"Create {noun}")
         expect(console.dialog.get_by_role("alert")).to_have_text(
-            f"The {noun} taken already exists."
+            f"Name: The {noun} taken already exists."
         )
         console.save("Cancel")
 
@@ -153,7 +147,7 @@ def test_an_existing_queue_or_topic_is_not_reported_as_created(console, scene):
 def test_only_messages_in_flight_are_offered_for_release(console, scene):
     queue = scene.queue("orders", "a", "b", "c")
     queue.receive_one(VisibilityTimeout=3600)
-    act_on_listed(console, queue, "Release")
+    console.act_on_listed(queue.name, "Release")
     expect(console.dialog).to_contain_text("2 messages were not in flight")
     console.submit("Release 1 message")
     console.finish("Released 1 message.")
@@ -164,7 +158,7 @@ def test_only_messages_in_flight_are_offered_for_release(console, scene):
 def test_an_attribute_keeps_its_line_breaks(console, scene):
     queue = scene.queue("orders")
     queue.send("body", MessageAttributes={"note": {"DataType": "String", "StringValue": "a\nb"}})
-    act_on_listed(console, queue, "Edit and resend")
+    console.act_on_listed(queue.name, "Edit and resend")
     expect(console.field("Attribute 1 value")).to_have_value("a\nb")
     console.field("Attribute 1 value").fill("a\nbc")
     console.submit("Resend 1 message")

@@ -8,7 +8,7 @@ from playwright.sync_api import expect
 from squorum_tests.browser.console import queue_route
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
-from squorum_tests.sqs.identities import new_user
+from squorum_tests.sqs.identities import new_user, set_policy
 from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.redrive import send_dead_letters
 
@@ -95,6 +95,41 @@ def test_every_editor_detects_a_conflict_only_in_what_it_overwrites(console, sce
     tag("team", "followed")
     expect(console.region("Attributes")).to_contain_text("Retention period2m")
     expect(console.region("Tags")).to_contain_text("followed")
+
+
+@LONG
+def test_dead_letters_cannot_be_made_to_expire_on_arrival(console, scene):
+    dead, retention = scene.queue("dead"), "Retention period (seconds)"
+    console.open("queues")
+    console.button("Create queue").click()
+    console.field("Name").fill("orders")
+    console.field("Dead-letter queue").fill("dead")
+    console.field("Keep dead letters for 14 days").uncheck()
+    console.refuse("Create queue", "Dead-letter queue", "could expire on arrival")
+    console.field("Keep dead letters for 14 days").check()
+    console.save("Create queue")
+    assert dead.attributes()["MessageRetentionPeriod"] == "1209600"
+    for name, wrong, right in (("dead", "345600", "400000"), ("orders", "400000", "60")):
+        console.open(queue_route(name, "settings"))
+        console.button("Edit the attributes").click()
+        console.field(retention).fill(wrong)
+        console.refuse("Save", retention, "could expire on arrival")
+        console.field(retention).fill(right)
+        console.save("Save")
+
+
+@LONG
+@pytest.mark.parametrize("mode", ["secured"])
+def test_a_refusal_ends_when_the_permission_is_granted(scene, open_console):
+    scene.dead_letters("orders", "a")
+    iam = client.of_service("iam", scene.node.endpoint, ROOT)
+    console = open_console(scene.node)
+    console.open()
+    console.sign_in(new_user(iam, "viewer", allow("squorum:GetStatus")))
+    expect(console.link("View the causes")).to_be_disabled()
+    set_policy(iam, "viewer", allow("squorum:*"))
+    console.link("View the causes").click()
+    expect(console.region("Dead letters by cause")).to_be_visible()
 
 
 def test_a_mistake_in_a_collapsed_section_is_shown(console):

@@ -1,5 +1,5 @@
 // What the signed-in user may do, so that an action is not offered if the node would refuse it.
-import { ONCE, usePoll } from "../lib/poll";
+import { ONCE, SLOW_MS, usePoll } from "../lib/poll";
 import { admin } from "./admin";
 import { login } from "./login";
 import type { PermissionCheck } from "./types";
@@ -7,7 +7,8 @@ import type { PermissionCheck } from "./types";
 /** The ARN of a resource, and the permissions that an action needs for it. */
 export type Need = readonly [resource: string, ...actions: string[]];
 
-const REFRESH_MS = 30_000;
+/** Each button has its own timer, so their requests arrive within a short time of each other. */
+const GATHER_MS = 20;
 const CHECKS_MAX = 200;
 
 let batch: { checks: PermissionCheck[]; allowed: Promise<boolean[]> } | null = null;
@@ -16,8 +17,8 @@ let batch: { checks: PermissionCheck[]; allowed: Promise<boolean[]> } | null = n
 async function isAllowed(resource: string, action: string): Promise<boolean> {
   if (!batch || batch.checks.length === CHECKS_MAX) {
     const checks: PermissionCheck[] = [];
-    const allowed = Promise.resolve().then(async () => {
-      batch = null;
+    const allowed = new Promise((resolve) => setTimeout(resolve, GATHER_MS)).then(async () => {
+      if (batch?.checks === checks) batch = null;
       return (await admin.permissions(checks)).allowed;
     });
     batch = { checks, allowed };
@@ -38,9 +39,9 @@ export function useRefusal(need?: Need): string | undefined {
   const isChecked = need && login.value;
   const { data } = usePoll(
     async () => (isChecked ? missingOf(need) : []),
-    isChecked ? REFRESH_MS : ONCE,
+    isChecked ? SLOW_MS : ONCE,
     need?.join(),
   );
   if (!isChecked || !data?.length) return undefined;
-  return `You are not allowed to do this. Ask an administrator for ${data.join(" and ")}.`;
+  return `You are not allowed to do this. Ask an administrator for ${new Intl.ListFormat("en").format(data)}.`;
 }

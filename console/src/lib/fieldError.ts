@@ -19,12 +19,14 @@ export interface NamedField {
 }
 
 const DENIAL = /^User: \S+ is not authorized to perform: (\S+) on resource: (\S+)/;
-const VERBS: Record<string, string> = {
-  "sqs:sendmessage": "send messages to",
-  "sqs:receivemessage": "read the messages of",
-  "sns:publish": "publish to",
-  "lambda:invokefunction": "invoke",
-};
+/** SQS writes the action in lower case. */
+const VERBS = [
+  ["sqs:SendMessage", "send messages to"],
+  ["sqs:ReceiveMessage", "read the messages of"],
+  ["sqs:SetQueueAttributes", "change the settings of"],
+  ["sns:Publish", "publish to"],
+  ["lambda:InvokeFunction", "invoke"],
+];
 /** AWS's errors repeat the value and the parameter before they give the reason. */
 const PREAMBLE =
   /^(Value .* for parameter \S+ is invalid|Invalid (value for the )?parameter.*?)\.? Reason: /s;
@@ -47,9 +49,10 @@ export function blame(message: string, fields: NamedField[]): FieldError {
   if (action && arn) {
     const name = arn.split(":").at(-1);
     const field = fields.find(({ value }) => [arn, name].includes(value.trim()));
-    const verb = VERBS[action.toLowerCase()];
+    const [permission = action, verb] =
+      VERBS.find(([it]) => it?.toLowerCase() === action.toLowerCase()) ?? [];
     const deed = verb ? `${verb} ${name}` : "do this";
-    const text = `You are not allowed to ${deed}. Ask an administrator for \`${action}\`.`;
+    const text = `You are not allowed to ${deed}. Ask an administrator for \`${permission}\`.`;
     return new FieldError(field?.label ?? "", text);
   }
   const reason = message.replace(PREAMBLE, "").replace(/\.+$/, ".");

@@ -46,7 +46,9 @@ export function SignIn({ isOptional }: { isOptional: boolean }) {
       <h1>Sign in to Squorum</h1>
       <OutageBanner />
       {useStore(hasExpired) && (
-        <Notice tone="warning">Your session has expired. Sign in again to continue.</Notice>
+        <Notice tone="warning">
+          Your session has expired, or its access key has been disabled. Sign in again to continue.
+        </Notice>
       )}
       <form ref={form} class="panel sign-in" onSubmit={submit} aria-busy={isBusy}>
         <Field label="Access key ID" required autocomplete="username" {...bind("id")} />

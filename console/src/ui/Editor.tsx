@@ -2,6 +2,7 @@
 import { type ComponentChildren, Fragment } from "preact";
 import { useState } from "preact/hooks";
 import { toError } from "../api/errors";
+import { sentence } from "../lib/format";
 import { ONCE, usePoll } from "../lib/poll";
 import { Button } from "./Button";
 import { Dialog, Pending } from "./Dialog";
@@ -22,12 +23,12 @@ function Editing<T>({ first, load, children }: Pick<Props<T>, "load" | "children
   const [conflict, setConflict] = useState<{ current: T }>();
   const guard: Guard<T> = async (part) => {
     const current = await load().catch((cause) => {
-      throw new Error(`Nothing was saved, because the current value is unknown. ${toError(cause).message}`);
+      throw new Error(`Nothing was saved. ${sentence(toError(cause).message)}`);
     });
     if (JSON.stringify(part(current)) === JSON.stringify(part(loaded))) return current;
     setConflict({ current });
     throw new Error(
-      "Nothing was saved, because this has been changed since you opened it. Copy what you need from your edit, and load the current value.",
+      "Nothing was saved, because this setting has been changed since you opened the form. Load the current value, which replaces your edit, and try again.",
     );
   };
   const restart = (current: T) => {

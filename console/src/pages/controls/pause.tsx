@@ -9,6 +9,7 @@ import { DialogForm, FormDialog, openDialog } from "../../ui/Dialog";
 import { Editor, type Guard } from "../../ui/Editor";
 import { Field, useForm } from "../../ui/form";
 import { Icon } from "../../ui/Icon";
+import { Notice } from "../../ui/parts";
 import { notify } from "../../ui/Toasts";
 import { Named } from "../queue/destructive";
 import { type Controls, pauseEndMs } from "./controls";
@@ -51,6 +52,7 @@ function PauseForm({
   };
   return (
     <DialogForm submit={paused ? "Save" : "Pause queue"} onSubmit={pause}>
+      {paused && <Notice tone="info">The queue is already paused.</Notice>}
       <p>
         No consumer or function receives messages from <Named resource={queue} /> while it is paused.
         Producers can still send, consumers can finish the messages that they hold, and messages still expire.

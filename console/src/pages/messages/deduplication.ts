@@ -40,7 +40,7 @@ export async function sendNew<T>(
   if (!isFifo(target)) return { reply: await send() };
   // The response does not reveal whether the message was discarded as a duplicate.
   const part = draft.deduplicationId ? "deduplication ID" : "body";
-  const caveat = `The request was accepted, but the message was discarded if its ${part} had been used in the last five minutes.`;
+  const caveat = `The message was accepted. It counts as a duplicate only if its ${part} had been used in the last five minutes.`;
   try {
     return { reply: await send(draft.deduplicationId || undefined), caveat };
   } catch (cause) {

@@ -1,22 +1,26 @@
 // The buttons that lead from a problem to its next step.
 import type { VNode } from "preact";
-import type { Need } from "../../api/permissions";
+import { type Need, useRefusal } from "../../api/permissions";
 import type { ResourceProblem } from "../../api/types";
 import { isFifo, parseArn } from "../../lib/resource";
 import { href, queueHref, scheduleGroupHref, topicHref } from "../../lib/routes";
 import { Button } from "../../ui/Button";
 import { openDialog } from "../../ui/Dialog";
 import { Icon, type IconName } from "../../ui/Icon";
+import { notify } from "../../ui/Toasts";
 import { ControlsDialog } from "../controls/ControlsDialog";
 import { ResumeDialog } from "../controls/pause";
 import { toControl, toResume } from "../controls/save";
 import { kindOf } from "./incidents";
 
-export type Step = { label: string } & ({ href: string } | { dialog: VNode; icon: IconName; needs?: Need });
+export type Step = { label: string; needs?: Need } & ({ href: string } | { dialog: VNode; icon: IconName });
+
+const PEEK = "squorum:PeekMessages";
 
 export function causesIn(deadLetterQueue?: string | null): Step[] {
   if (!deadLetterQueue) return [];
-  return [{ label: "View the causes", href: queueHref(parseArn(deadLetterQueue), "causes") }];
+  const href = queueHref(parseArn(deadLetterQueue), "causes");
+  return [{ label: "View the causes", href, needs: [deadLetterQueue, PEEK] }];
 }
 
 /** Returns the steps for a problem, with the most likely one first. */
@@ -28,7 +32,11 @@ export function stepsOf(problem: ResourceProblem): Step[] {
     const outcome = kind === "waiting-schedules" ? "" : "failing";
     return [{ label: "View the schedules", href: scheduleGroupHref(resource, { outcome }) }];
   }
-  const messages = (label: string, params = {}) => ({ label, href: queueHref(resource, "messages", params) });
+  const messages = (label: string, params = {}): Step => ({
+    label,
+    href: queueHref(resource, "messages", params),
+    needs: [problem.resource, PEEK],
+  });
   switch (kind) {
     case "dead-letters":
       // There is no command if the dead letters have already been redriven.
@@ -75,26 +83,39 @@ export function stepsOf(problem: ResourceProblem): Step[] {
   return steps.length ? steps : [messages("View the messages")];
 }
 
+function StepButton({ step }: { step: Step }) {
+  const refusal = useRefusal("href" in step ? step.needs : undefined);
+  if ("dialog" in step)
+    return (
+      <Button icon={step.icon} needs={step.needs} onClick={() => openDialog(step.dialog)}>
+        {step.label}
+      </Button>
+    );
+  const refuse = (event: Event) => {
+    if (!refusal) return;
+    event.preventDefault();
+    notify(refusal);
+  };
+  return (
+    <a
+      class="button"
+      href={step.href}
+      title={refusal}
+      aria-disabled={refusal ? true : undefined}
+      onClick={refuse}
+    >
+      {step.label}
+      <Icon name="right" />
+    </a>
+  );
+}
+
 export function Steps({ steps }: { steps: Step[] }) {
   return (
     <div class="actions">
-      {steps.map((step) =>
-        "href" in step ? (
-          <a key={step.label} class="button" href={step.href}>
-            {step.label}
-            <Icon name="right" />
-          </a>
-        ) : (
-          <Button
-            key={step.label}
-            icon={step.icon}
-            needs={step.needs}
-            onClick={() => openDialog(step.dialog)}
-          >
-            {step.label}
-          </Button>
-        ),
-      )}
+      {steps.map((step) => (
+        <StepButton key={step.label} step={step} />
+      ))}
     </div>
   );
 }

@@ -142,16 +142,8 @@ export function RedriveDialog({ queue }: { queue: Resource }) {
         <DialogForm submit="Start the redrive" ifUncertain="The redrive may have started." onSubmit={start}>
           <p>
             This moves {plural(data.waiting, "message")} from <Named resource={queue} />{" "}
-            {values.destination.trim() ? (
-              "to the destination"
-            ) : data.sources.length === 1 ? (
-              <>
-                back to <b>{data.sources[0]}</b>
-              </>
-            ) : (
-              "back to the queues that they came from"
-            )}
-            . Fix the cause of the failures first, or the messages will return.
+            {values.destination.trim() ? "to the destination" : "back to the queues that they came from"}. Fix
+            the cause of the failures first, or the messages will return.
           </p>
           {data.waiting === 0 && (
             <Notice tone="info">No dead letters are waiting. They may have been redriven already.</Notice>
@@ -160,7 +152,7 @@ export function RedriveDialog({ queue }: { queue: Resource }) {
             <QueueField
               label="Destination"
               apiNames={["DestinationArn"]}
-              placeholder="The source queue"
+              placeholder={data.sources.length === 1 ? data.sources[0] : "The source queues"}
               scope={queue}
               {...bind("destination")}
             />

@@ -1,12 +1,15 @@
 import { sqs } from "../../api/aws";
 import { navigate } from "../../lib/navigation";
+import { resolveQueue } from "../../lib/resource";
 import { queueHref } from "../../lib/routes";
 import { Button } from "../../ui/Button";
 import { FormDialog, openDialog } from "../../ui/Dialog";
 import { Check, Field, useForm } from "../../ui/form";
 import { Empty } from "../../ui/parts";
 import { notify } from "../../ui/Toasts";
-import { NUMERIC_ATTRIBUTES, queueArn, redrivePolicy } from "../settings/attributes";
+import { NUMERIC_ATTRIBUTES, queueArn, RETENTION, redrivePolicy } from "../settings/attributes";
+import { ExtensionCheck } from "../settings/forms";
+import { prepareTarget } from "../settings/retention";
 import { refuseExisting } from "./existing";
 import { toCreate, useScopeFields, withFifoSuffix } from "./scope";
 
@@ -17,6 +20,7 @@ function CreateQueueDialog() {
     isContentBased: false,
     deadLetterQueue: "",
     receives: "5",
+    mayExtend: true,
   });
   const [numbers, bindNumber] = useForm<Record<string, string>>({});
   const [readScope, scopeFields] = useScopeFields();
@@ -31,6 +35,10 @@ function CreateQueueDialog() {
     };
     const Attributes = Object.fromEntries(Object.entries(attributes).filter(([, value]) => value));
     await refuseExisting("queue", queue.name, sqs(queue, "GetQueueUrl", { QueueName: queue.name }));
+    if (Attributes.RedrivePolicy) {
+      const seconds = Number(numbers[RETENTION.name] || RETENTION.initial);
+      await prepareTarget([queue, seconds], resolveQueue(values.deadLetterQueue, queue), values.mayExtend);
+    }
     await sqs(queue, "CreateQueue", { QueueName: queue.name, Attributes });
     notify(`The queue ${queue.name} is ready.`);
     navigate(queueHref(queue));
@@ -65,6 +73,7 @@ function CreateQueueDialog() {
           {...bind("receives")}
         />
       </div>
+      {values.deadLetterQueue && !isFifo && <ExtensionCheck {...bind("mayExtend")} />}
       <details>
         <summary>More settings</summary>
         <div class="stack">

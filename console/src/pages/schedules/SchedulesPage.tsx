@@ -79,8 +79,14 @@ function ScopeDialog({ params }: { params: Params }) {
   );
 }
 
-function NoSchedules({ isFiltered }: { isFiltered: boolean }) {
-  if (isFiltered) return <Empty icon="search" title="No schedule matches" />;
+function NoSchedules({ isFiltered, outcome }: { isFiltered: boolean; outcome: string }) {
+  if (isFiltered)
+    return (
+      <Empty icon="search" title="No schedule matches">
+        {outcome === "failing" &&
+          "Lost runs remain a problem for an hour, even if they were only skipped, or their schedule has recovered or has been deleted."}
+      </Empty>
+    );
   return (
     <Empty icon="schedule" title="No schedules in this region">
       <p>
@@ -152,7 +158,7 @@ export function SchedulesPage({ params }: { params: Params }) {
             ) : next || after ? (
               <Empty icon="search" title="No schedules on this page" />
             ) : (
-              <NoSchedules isFiltered={isFiltered || Boolean(group)} />
+              <NoSchedules outcome={outcome} isFiltered={isFiltered || Boolean(group)} />
             )
           }
         </Loaded>

@@ -3,14 +3,16 @@ import { arnOf, parseArn, type Resource, resolveQueue, type Scope } from "../../
 
 export type Attributes = Record<string, string>;
 
+export const RETENTION = {
+  name: "MessageRetentionPeriod",
+  label: "Retention period (seconds)",
+  range: [60, 1_209_600],
+  initial: 345_600,
+} as const;
+
 export const NUMERIC_ATTRIBUTES = [
   { name: "VisibilityTimeout", label: "Visibility timeout (seconds)", range: [0, 43_200], initial: 30 },
-  {
-    name: "MessageRetentionPeriod",
-    label: "Retention period (seconds)",
-    range: [60, 1_209_600],
-    initial: 345_600,
-  },
+  RETENTION,
   { name: "DelaySeconds", label: "Delivery delay (seconds)", range: [0, 900], initial: 0 },
   { name: "ReceiveMessageWaitTimeSeconds", label: "Receive wait time (seconds)", range: [0, 20], initial: 0 },
   {

@@ -7,7 +7,7 @@ import { sentence } from "../../lib/format";
 import { formatJson } from "../../lib/json";
 import { isFifo, type Resource, resolveQueue } from "../../lib/resource";
 import { DialogForm } from "../../ui/Dialog";
-import { Field, useForm } from "../../ui/form";
+import { Check, Field, useForm } from "../../ui/form";
 import { QueueField } from "../queues/QueueField";
 import type { FormProps } from "./AttributeEditor";
 import {
@@ -15,8 +15,10 @@ import {
   NUMERIC_ATTRIBUTES,
   parseAllowPolicy,
   parseRedrivePolicy,
+  RETENTION,
   redrivePolicy,
 } from "./attributes";
+import { checkRetention, prepareTarget } from "./retention";
 
 /** The node's diagnosis follows a chain of dead-letter queues equally far. */
 const CHAIN_MAX = 8;
@@ -25,8 +27,12 @@ const POLICY = "Policy (JSON)";
 export function AttributesForm({ queue, attributes, save }: FormProps) {
   const [values, bind] = useForm(attributes);
   const field = (name: string) => ({ ...bind(name), value: values[name] ?? "", apiNames: [name] });
+  const submit = async () => {
+    await checkRetention(queue, Number(attributes[RETENTION.name]), Number(values[RETENTION.name]));
+    await save(values);
+  };
   return (
-    <DialogForm submit="Save" onSubmit={() => save(values)}>
+    <DialogForm submit="Save" onSubmit={submit}>
       <div class="fields">
         {NUMERIC_ATTRIBUTES.map(({ name, label, range }) => (
           <Field key={name} label={label} range={range} required {...field(name)} />
@@ -77,11 +83,25 @@ async function refuseLoop(queue: Resource, target: Resource): Promise<void> {
   }
 }
 
+export function ExtensionCheck(bound: { value: boolean; onChange: (value: boolean) => void }) {
+  return (
+    <Check
+      label="Keep dead letters for 14 days"
+      hint="Extends the dead-letter queue's retention period, if dead letters could otherwise expire on arrival."
+      {...bound}
+    />
+  );
+}
+
 export function RedrivePolicyForm({ queue, attributes, save }: FormProps) {
-  const [values, bind] = useForm(parseRedrivePolicy(attributes.RedrivePolicy));
+  const [values, bind] = useForm({ ...parseRedrivePolicy(attributes.RedrivePolicy), mayExtend: true });
   const submit = async () => {
     const RedrivePolicy = redrivePolicy(values.target, values.receives, queue);
-    await refuseLoop(queue, resolveQueue(values.target, queue));
+    if (RedrivePolicy) {
+      const target = resolveQueue(values.target, queue);
+      await refuseLoop(queue, target);
+      await prepareTarget([queue, Number(attributes[RETENTION.name])], target, values.mayExtend);
+    }
     await save({ RedrivePolicy });
   };
   return (
@@ -101,6 +121,7 @@ export function RedrivePolicyForm({ queue, attributes, save }: FormProps) {
         required
         {...bind("receives")}
       />
+      {values.target && !isFifo(queue) && <ExtensionCheck {...bind("mayExtend")} />}
     </DialogForm>
   );
 }

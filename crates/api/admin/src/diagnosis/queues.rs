@@ -303,7 +303,7 @@ impl Subject<'_> {
 
     fn holds_dead_letters(&self) -> Diagnosis {
         let messages = count(self.queue.messages.visible, "message");
-        let cause = format!("This dead-letter queue holds {messages} that could not be processed.");
+        let cause = format!("This dead-letter queue holds {messages}.");
         self.diagnosis(
             cause,
             REDRIVE_ADVICE,
