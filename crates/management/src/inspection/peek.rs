@@ -219,7 +219,7 @@ fn may_contain(message: &StoredMessage, text: Option<&Finder<'_>>) -> bool {
 /// Like [`may_contain`], for a search that ignores case and escapes.
 fn may_match(message: &StoredMessage, search: Option<&TextSearch>) -> bool {
     search.is_none_or(|search| {
-        let known = id_and_group(message).zip(literal_body(message));
-        known.is_none_or(|((id, _), body)| search.matches(id, &body))
+        literal_body(message).is_none_or(|body| search.matches_body(&body))
+            || search.matches_id(|| id_and_group(message).map(|(id, _)| id))
     })
 }

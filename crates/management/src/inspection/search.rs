@@ -1,6 +1,7 @@
 //! Finds text in a message the way that a person reads it.
 
-use memchr::memmem::{self, Finder};
+use aho_corasick::{AhoCorasick, AhoCorasickKind};
+use memchr::memmem;
 use serde_json::Value;
 use squorum_types::MessageId;
 
@@ -8,8 +9,8 @@ use squorum_types::MessageId;
 const SHORT_ID_LENGTH: usize = 8;
 /// Maximum depth of JSON documents within JSON strings.
 const ESCAPE_LEVELS_MAX: usize = 3;
-/// Further words would rarely reject a body.
-const WORDS_MAX: usize = 8;
+/// Further characters of a word would rarely reject a body.
+const WORD_LENGTH_MAX: usize = 16;
 
 /// A search that ignores case, JSON escapes, the amount of white space and the envelope of an SNS
 /// notification. It also finds a message by the start of its ID.
@@ -18,32 +19,31 @@ pub struct TextSearch {
     /// The text in lower case, with its white space reduced.
     text: String,
     id: Option<IdStart>,
-    /// The runs of letters and digits in the text, which are used to reject most bodies quickly.
-    words: Vec<Finder<'static>>,
+    /// Byte strings of which every matching body contains one. This rejects most bodies quickly.
+    signs: Option<AhoCorasick>,
 }
 
 impl TextSearch {
     pub fn new(text: &str) -> TextSearch {
         let text = lower_case(text.as_bytes());
-        let words = text.split(|it: char| !it.is_alphanumeric());
-        let words = words.filter(|it| !it.is_empty()).take(WORDS_MAX);
         TextSearch {
             id: IdStart::parse(text.trim()),
-            words: words.map(|it| Finder::new(it).into_owned()).collect(),
+            signs: signs_of(&text),
             text: reduce_spaces(&text),
         }
     }
 
     pub fn matches(&self, id: MessageId, body: &[u8]) -> bool {
-        self.id.as_ref().is_some_and(|it| it.matches(id))
-            || self.may_be_in(body) && self.is_in_body(body)
+        self.matches_id(|| Some(id)) || self.matches_body(body)
     }
 
-    fn may_be_in(&self, body: &[u8]) -> bool {
-        let body = lower_case(body);
-        let has_words = (self.words.iter()).all(|it| it.find(body.as_bytes()).is_some());
-        // No other escape can stand for a letter or a digit.
-        has_words || body.contains("\\u")
+    /// Calls `id` only if the text can be the start of an ID.
+    pub(super) fn matches_id(&self, id: impl FnOnce() -> Option<MessageId>) -> bool {
+        (self.id.as_ref()).is_some_and(|start| id().is_some_and(|id| start.matches(id)))
+    }
+
+    pub(super) fn matches_body(&self, body: &[u8]) -> bool {
+        (self.signs.as_ref()).is_none_or(|it| it.is_match(body)) && self.is_in_body(body)
     }
 
     fn is_in_body(&self, body: &[u8]) -> bool {
@@ -81,6 +81,26 @@ impl IdStart {
         let digits = id.0.into_iter().flat_map(|it| [it >> 4, it & 0xf]);
         digits.zip(&self.digits).all(|(own, wanted)| own == *wanted)
     }
+}
+
+/// Returns a matcher for the longest ASCII word of a lower-case text, and for anything else that
+/// can stand for a part of that word: a Unicode escape, or a character whose lower case is ASCII.
+fn signs_of(text: &str) -> Option<AhoCorasick> {
+    let words = text.split(|it: char| !it.is_ascii_alphanumeric());
+    let word = words
+        .max_by_key(|it| it.len())
+        .filter(|it| !it.is_empty())?;
+    let signs = [
+        &word[..word.len().min(WORD_LENGTH_MAX)],
+        "\\u",
+        "\u{130}",
+        "\u{212a}",
+    ];
+    let mut builder = AhoCorasick::builder();
+    builder
+        .ascii_case_insensitive(true)
+        .kind(Some(AhoCorasickKind::DFA));
+    builder.build(signs).ok()
 }
 
 /// Returns what the publisher of an SNS notification supplied. The rest of the envelope is left
@@ -188,6 +208,32 @@ mod tests {
         }
         assert!(!finds("order 17", "order 1 7"));
         assert!(!finds("order 17", r"17 \u00fc order"));
+    }
+
+    #[test]
+    fn the_quick_test_rejects_no_body_that_matches() {
+        let parts = [
+            "a", "K", "\u{212a}", "İ", "i", "ü", " ", "\\", "n", "\\u0061", "\"", ":", "7",
+        ];
+        let mut state = 1_u64;
+        let mut text_of = |length: u64| {
+            String::from_iter((0..length).map(|_| {
+                state = state * 48_271 % 2_147_483_647;
+                parts[state as usize % parts.len()]
+            }))
+        };
+        for round in 0..2_000 {
+            let text = text_of(1 + round % 3);
+            let search = TextSearch::new(&text);
+            for body in [text_of(12), text_of(30)] {
+                let expected = search.is_in_body(body.as_bytes());
+                assert_eq!(
+                    search.matches_body(body.as_bytes()),
+                    expected,
+                    "{text} in {body}"
+                );
+            }
+        }
     }
 
     #[test]
