@@ -39,6 +39,7 @@ mod running;
 mod staleness;
 mod state;
 mod subscription_watch;
+mod topic_resource;
 mod visible_queues;
 mod visible_topics;
 

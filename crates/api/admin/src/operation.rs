@@ -29,8 +29,9 @@ use crate::reply::{Reply, RouteError};
 use crate::router::Matched;
 use crate::routes::{AuditedResponse, BACKUP, BACKUP_SECRETS, RouteHandler, Rule, Target};
 use crate::state::AdminState;
+use crate::topic_resource::TOPIC;
 use crate::visible_queues::visible_queues;
-use crate::visible_topics::{TOPIC, topic_or_cluster, visible_topics};
+use crate::visible_topics::{topic_or_cluster, visible_topics};
 
 /// A request to the admin port, together with its matched route.
 pub(crate) struct RouteCall<'a> {

@@ -43,7 +43,7 @@ mod tests {
         let finding = |kind: &FindingKind| Finding::new(*kind, format!("{kind:?}"), "", "");
         ClusterStatus {
             this_node: Some("a".to_owned()),
-            groups: vec![serde_json::from_value(group).unwrap()],
+            groups: vec![serde_json::from_value(group).expect("the group should be valid")],
             findings: kinds.iter().map(finding).collect(),
             ..ClusterStatus::waiting(None)
         }
@@ -61,7 +61,7 @@ mod tests {
             (&[ReplicaLagging], "this node is behind in shard-1"),
         ];
         for (kinds, expected) in expected {
-            assert_eq!(reason(kinds, "a", None).unwrap(), expected);
+            assert_eq!(reason(kinds, "a", None).as_deref(), Some(expected));
         }
     }
 }

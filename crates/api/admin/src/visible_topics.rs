@@ -2,17 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use squorum_pipeline::{AccessError, AccessRequest, Call, Requirement, Resource};
-use squorum_proto::topic::Topic;
-use squorum_records::TypedRecords;
+use squorum_pipeline::{AccessError, AccessRequest, Call, Requirement};
 use squorum_topics::{TopicArn, records};
-use squorum_types::{AccountId, Region};
 
 use crate::reply::RouteError;
 use crate::routes::Target;
+use crate::topic_resource::topic;
 use crate::visible_queues::is_root;
-
-pub(crate) const TOPIC: &str = "AWS::SNS::Topic";
 
 /// Returns the topic in the path if the caller has `permission` only on it, and otherwise `cluster`.
 /// As for `ListQueues`, a list is authorized against an ARN with an empty name.
@@ -51,20 +47,4 @@ pub(crate) async fn visible_topics(
         tokio::task::consume_budget().await;
     }
     Ok(visible)
-}
-
-pub(crate) fn topic<'a>(
-    call: &'a Call<'_>,
-    account: &'a AccountId,
-    region: &'a Region,
-    name: &str,
-) -> AccessRequest<'a> {
-    let arn = TopicArn::prefix(region, account) + name;
-    let key = records::topic(&arn);
-    let mut resource = Resource::new(TOPIC, arn, account.as_str(), region);
-    resource.tags = Some(Box::new(move || {
-        let topic = call.backend.get::<Topic>(&key)?;
-        Ok(topic.into_iter().flat_map(|it| it.value.tags).collect())
-    }));
-    resource.into()
 }

@@ -11,7 +11,7 @@ use squorum_types::{AccountId, QueueArn, Region};
 
 use super::request::JsonBody;
 use super::response::{json, rejection};
-use crate::visible_topics::topic;
+use crate::topic_resource::topic;
 
 const BODY_BYTES_MAX: usize = CHECKS_MAX * 512;
 
