@@ -7,6 +7,6 @@ const root = document.getElementById("app");
 if (root) {
   root.replaceChildren();
   render(<App />, root);
-  void watchNode();
+  watchNode();
   watchSession();
 }

@@ -139,10 +139,9 @@ def test_a_frozen_node_is_unreachable(console, scene):
     console.page.clock.pause_at(console.page.evaluate("Date.now()") / 1000 + 60)
     scene.node.pause()
     try:
-        # The response to the last probe may arrive after the node has been frozen.
-        with console.page.expect_request("**/health/ready"):
-            console.page.clock.run_for(1000)
-        console.page.clock.run_for(4000)
+        # A response that was on its way counts as contact when it arrives.
+        console.page.wait_for_timeout(200)
+        console.page.clock.run_for(5000)
         expect(console.main.get_by_role("alert")).to_contain_text("This node is unreachable.")
         expect(console.page.get_by_role("banner")).to_contain_text("This node is unreachable")
         expect(console.region("Problems")).to_contain_text("Stale since")

@@ -8,6 +8,8 @@ const DEADLINES_MS = { GET: 8000, POST: 20_000, PUT: 20_000, DELETE: 20_000 };
 
 /** Counts the responses with status 401 or 403, each of which can mean that the session has ended. */
 export const denials = new Store(0);
+/** When the node last responded, and whether a response has cast doubt on its readiness. */
+export const contact = { repliedAtMs: 0, isDoubted: false };
 
 export interface Call {
   path: string;
@@ -20,7 +22,8 @@ export interface Call {
   service?: string;
   region?: string;
   signal?: AbortSignal;
-  deadlineMs?: number;
+  /** A browser opens few connections, so an urgent request could wait behind slow ones. */
+  priority?: RequestPriority;
 }
 
 export interface Reply {
@@ -33,7 +36,7 @@ export async function exchange(call: Call): Promise<Reply> {
   const method = call.method ?? (body === undefined ? "GET" : "POST");
   const query = encodeQuery(call.query ?? {});
   const request = { method, host: location.host, path, query, headers: call.headers ?? {}, service, region };
-  const deadline = AbortSignal.timeout(call.deadlineMs ?? DEADLINES_MS[method]);
+  const deadline = AbortSignal.timeout(DEADLINES_MS[method]);
   const headers = credentials ? sign({ ...request, body: body ?? "" }, credentials, now()) : request.headers;
   try {
     const response = await fetch(`..${path}${query && `?${query}`}`, {
@@ -43,15 +46,18 @@ export async function exchange(call: Call): Promise<Reply> {
       // Otherwise, a 401 response would open the browser's password dialog.
       credentials: "omit",
       cache: "no-store",
-      // A browser opens few connections, and slow requests must not hold up an urgent one.
-      priority: call.deadlineMs ? "high" : "auto",
+      priority: call.priority,
       signal: call.signal ? AbortSignal.any([call.signal, deadline]) : deadline,
     });
     observeDate(response.headers.get("date"));
+    // A proxy gives these statuses for a node that it cannot reach.
+    if (![502, 504].includes(response.status)) contact.repliedAtMs = performance.now();
+    if (response.status >= 500) contact.isDoubted = true;
     if ([401, 403].includes(response.status) && !path.startsWith("/session")) denials.set(denials.value + 1);
     return { status: response.status, text: await response.text() };
   } catch (cause) {
     if (call.signal?.aborted) throw cause;
+    contact.isDoubted = true;
     throw new ApiError(
       0,
       deadline.aborted ? "The node did not respond in time." : "The node cannot be reached.",
@@ -71,5 +77,7 @@ export function plainError({ status, text }: Reply): ApiError {
 export async function exchangeJson<T>(call: Call): Promise<T> {
   const reply = await exchange(call);
   if (reply.status !== 200) throw plainError(reply);
-  return JSON.parse(reply.text);
+  const body = JSON.parse(reply.text);
+  if (body.stale || body.health === "unavailable") contact.isDoubted = true;
+  return body;
 }
