@@ -131,6 +131,10 @@ pub enum Feature {
     SecretPaths,
     /// An event source mapping stops when its owner is removed.
     OwnerRemoval,
+    /// The summary of a schedule stores the time at which its last run ended.
+    RunEndTimes,
+    /// The runner of a function saves its counts for its successor.
+    CountHandover,
 }
 
 impl Feature {
@@ -181,6 +185,8 @@ impl Feature {
             | Feature::ClusterSecret
             | Feature::SecretPaths
             | Feature::OwnerRemoval
+            | Feature::RunEndTimes
+            | Feature::CountHandover
             | Feature::ConfirmedReceives => 18,
         }
     }

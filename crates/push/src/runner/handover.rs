@@ -45,8 +45,8 @@ impl Handovers {
     }
 
     async fn save(&self, host: &dyn PushHost) {
-        if !Feature::SavedJobStates.is_enabled_at(host.feature_level()) {
-            return;
+        if !Feature::CountHandover.is_enabled_at(host.feature_level()) {
+            return self.0.lock().clear();
         }
         let final_counts = |(job, term): &(JobActivity, u64)| Some((job.final_report()?, *term));
         let ended = Vec::from_iter(self.0.lock().iter().filter_map(final_counts));

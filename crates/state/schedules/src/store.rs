@@ -101,7 +101,7 @@ pub struct Replacement<'a> {
 
 impl Replacement<'_> {
     /// Returns the message that stores the new state, and its summary.
-    pub fn encode(&self) -> Option<(SendEntry, Bytes)> {
+    pub fn encode(&self, feature_level: u32) -> Option<(SendEntry, Bytes)> {
         let schedule = self.schedule?;
         let body = Bytes::from(schedule.encode_to_vec());
         let due = schedule.next.as_ref().map(|it| Timestamp(it.due_at_ms));
@@ -117,7 +117,8 @@ impl Replacement<'_> {
             deduplicates_by_content: false,
             trace_header: String::new(),
         };
-        Some((entry, lifecycle::summary(schedule).encode_to_vec().into()))
+        let summary = lifecycle::stored_summary(schedule, feature_level);
+        Some((entry, summary.encode_to_vec().into()))
     }
 }
 

@@ -38,7 +38,7 @@ impl Gateway {
             ..proto::ReplaceNamed::default()
         };
         let mut admitted = Admitted::default();
-        if let Some((entry, summary)) = replacement.encode() {
+        if let Some((entry, summary)) = replacement.encode(self.groups.meta.level()) {
             if replacement.needs_space {
                 self.reserve_space(queue, entry.size_bytes, &mut admitted)
                     .await?;

@@ -8,7 +8,7 @@ use sha2::{Digest, Sha256};
 use squorum_proto::schedule::{
     Definition, Failure, LastRun, PendingRun, RunOutcome, Schedule, Summary,
 };
-use squorum_types::{Random, Timestamp};
+use squorum_types::{Feature, Random, Timestamp};
 
 use crate::{CLOCK_STEP_MS_MAX, RunTime, ScheduleError, Timetable, TimetableError};
 
@@ -264,6 +264,15 @@ fn last_run(summary: &Summary) -> Option<LastRun> {
         outcome: summary.last_outcome,
         failure: None,
     })
+}
+
+/// Returns the summary in the format of a feature level.
+pub fn stored_summary(schedule: &Schedule, feature_level: u32) -> Summary {
+    let mut summary = summary(schedule);
+    if !Feature::RunEndTimes.is_enabled_at(feature_level) {
+        summary.last_run_ended_at_ms = None;
+    }
+    summary
 }
 
 pub fn summary(schedule: &Schedule) -> Summary {

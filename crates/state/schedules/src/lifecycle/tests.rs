@@ -307,7 +307,9 @@ fn golden() {
         22060a016312016d5206080e100f1810";
     assert_eq!(hex(&schedule.encode_to_vec()), expected);
     let expected = "1201741806200728013201653a017a4201614808500a580c60036a0172";
-    assert_eq!(hex(&summary(&schedule).encode_to_vec()), expected);
+    let stored_at = |level| hex(&stored_summary(&schedule, level).encode_to_vec());
+    assert_eq!(stored_at(17), expected);
+    assert_eq!(stored_at(18), format!("{expected}700d"));
     assert_eq!(
         hex(&execution_id(b"i", 8)),
         "190ebd132f34e49a607b954cc26dd84c"
