@@ -103,7 +103,10 @@ def status(connection: RawConnection, **headers: str) -> int:
 def test_connections_per_address(make_node, connect):
     node = make_node(arguments=("--max-connections-per-address", "2"))
     node.start()
-    first, second, third = (connect(node.port, source="127.0.0.2") for _ in range(3))
+    first, second = (connect(node.port, source="127.0.0.2") for _ in range(2))
+    # Connections that arrive together can be counted in any order.
+    assert (status(first), status(second)) == (200, 200)
+    third = connect(node.port, source="127.0.0.2")
     # The header does not count, because the client is not a trusted proxy.
     rejected = third.call("ListQueues", {}, X_Forwarded_For="192.0.2.1")
     assert (rejected.status, rejected.error_type) == (400, "ThrottlingException")

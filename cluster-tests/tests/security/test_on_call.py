@@ -18,6 +18,7 @@ from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.signatures import Request, Signer
 from squorum_tests.sqs.topic import Topic, envelope_in
 
+OWN_PERMISSIONS = "/session/permissions"
 SCHEDULE = "/schedules/{group}/{name}"
 PEEKS = {f"/queues/{{account}}/{{name}}/{it}" for it in ("messages", "groups", "causes")}
 PRIVILEGED = {"/access", "/backup/chunk", "/backup/chunks", "/restore", f"{SCHEDULE}/check"}
@@ -55,6 +56,8 @@ class OnCall:
         path = route.format(account=account, name=name, group="default")
         host = f"127.0.0.1:{self.node.admin_port}"
         body = json.dumps({"message": "m"}).encode() if method == "POST" else b""
+        if route == OWN_PERMISSIONS:
+            body = b'{"checks": []}'
         headers = {"content-type": "application/json"}
         request = Request(method, host, path, QUERIES.get(route, ()), headers, body)
         return Signer(self.key, service="squorum").sign(request).send()
@@ -85,7 +88,9 @@ def test_admin_routes(node, options):
     hidden = PRIVILEGED if options else PRIVILEGED | PEEKS | {SCHEDULE}
     for method, route in sorted(admin_routes()):
         answer = user.admin(method, route)
-        is_allowed = route not in hidden if method == "GET" else route.endswith("/match")
+        is_allowed = (
+            route not in hidden if method == "GET" else route.endswith(("/match", OWN_PERMISSIONS))
+        )
         allowed = 404 if route == SCHEDULE else 200
         assert answer.status == (allowed if is_allowed else 403), (
             f"{method} {route}: {answer.body!r}"

@@ -208,7 +208,7 @@ def test_the_command_line_says_why_a_queue_gets_nothing(own_node):
     shown = lines("show", "t100")
     assert shown[1 : shown.index("")] == [
         "billing raw MessageAttributes - -",
-        "typo enveloped - dead the queue does not exist",
+        "typo enveloped - dead (the queue does not exist) the queue does not exist",
     ]
     assert "Next step: Create the queue again, or delete the subscription." in shown
 
