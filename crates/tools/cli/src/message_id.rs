@@ -21,7 +21,7 @@ pub(crate) struct IdPrefix(String);
 pub(crate) struct IdError(pub(crate) String);
 
 impl IdPrefix {
-    /// Returns the ID if it is complete. A node can search only for a complete ID.
+    /// Returns the ID if it is complete.
     pub(crate) fn complete(&self) -> Option<&str> {
         (self.0.len() == FORM.len()).then_some(&self.0)
     }

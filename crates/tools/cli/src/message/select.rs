@@ -1,6 +1,7 @@
 //! Finds the positions of messages by peeking.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 use std::ops::ControlFlow;
 
 use clap::Args;
@@ -91,10 +92,7 @@ pub(super) fn by_ids(
             ..Selection::default()
         });
     }
-    let query = match wanted.first().filter(|_| wanted.len() == 1) {
-        Some(id) => format!("&state=all&id={id}"),
-        None => "&state=all".to_owned(),
-    };
+    let query = query_for(wanted.iter());
     let incomplete = scan(admin, queue, &query, |found| {
         let selected = match found {
             Found::Readable(message) => Selected::of(&message)?,
@@ -190,7 +188,7 @@ fn complete_ids(
         }
     }
     if !short.is_empty() {
-        scan(admin, queue, "&state=all", |found| {
+        scan(admin, queue, &query_for(short.keys()), |found| {
             let id = match found {
                 Found::Readable(message) => message.message_id,
                 Found::Unreadable(selected) => selected.id,
@@ -208,6 +206,15 @@ fn complete_ids(
     complete.extend(short.values().flatten().cloned());
     short.retain(|_, found| found.is_none());
     Ok((complete, short.keys().map(ToString::to_string).collect()))
+}
+
+/// Returns a query whose result includes the messages with these complete or short IDs. The node can
+/// search for only one ID.
+fn query_for(mut ids: impl Iterator<Item = impl Display>) -> String {
+    match (ids.next(), ids.next()) {
+        (Some(id), None) => format!("&state=all&id={id}"),
+        _ => "&state=all".to_owned(),
+    }
 }
 
 /// Calls `visit` for each message that matches `query`. Returns the reason that the scan may have

@@ -12,7 +12,7 @@ use squorum_client::transport::{TIMEOUT, percent_encode};
 use super::duration::now;
 use super::{QueueNameArguments, messages_table};
 use crate::filter::{ContentFilter, StateFilter};
-use crate::message_id::{CHARACTERS_MIN, IdError, IdPrefix};
+use crate::message_id::{CHARACTERS_MIN, IdError};
 use crate::resource::Resource;
 
 /// Maximum time to spend fetching pages in search of matching messages.
@@ -48,14 +48,6 @@ pub(super) struct PeekArguments {
 
     #[command(flatten)]
     content: ContentFilter,
-}
-
-impl PeekArguments {
-    /// Returns `--id` if it is only the start of an ID, which an older node cannot search for.
-    fn short_id(&self) -> Option<IdPrefix> {
-        let id = self.id.as_ref()?.parse().ok();
-        id.filter(|id: &IdPrefix| id.complete().is_none())
-    }
 }
 
 fn parse_limit(text: &str) -> Result<usize, String> {
@@ -96,26 +88,18 @@ fn fetch_messages(
         next_token: arguments.token.clone(),
         ..MessagesPage::default()
     };
-    let short_id = arguments.short_id();
     if let Some(id) = arguments.id.as_ref().filter(|id| id.len() < CHARACTERS_MIN) {
         return Err(RequestError::other(IdError(id.clone())));
     }
+    let wanted = arguments.id.as_ref().map_or(arguments.limit, |_| 1);
     loop {
-        let limit = match short_id {
-            Some(_) => *LIMIT.end(),
-            None => arguments.limit - result.messages.len(),
-        };
+        let limit = wanted - result.messages.len();
         let path = path(queue, arguments, limit, result.next_token.as_deref());
-        let mut page: MessagesPage = admin.get(&path, TIMEOUT)?;
-        if let Some(id) = &short_id {
-            page.messages.retain(|it| id.matches(&it.message_id));
-            (page.unreadable).retain(|it| it.message_id.as_ref().is_some_and(|it| id.matches(it)));
-        }
+        let page: MessagesPage = admin.get(&path, TIMEOUT)?;
         result.messages.extend(page.messages);
         result.unreadable.extend(page.unreadable);
         result.scanned += page.scanned;
         result.next_token = page.next_token;
-        let wanted = arguments.id.as_ref().map_or(arguments.limit, |_| 1);
         let is_enough = result.messages.len() >= wanted;
         if is_enough && arguments.id.is_some() {
             result.next_token = None;
@@ -136,8 +120,7 @@ fn path(queue: &Resource, arguments: &PeekArguments, limit: usize, token: Option
         queue.path("/messages"),
         state.name()
     );
-    let id = (arguments.id.as_deref()).filter(|_| arguments.short_id().is_none());
-    for (name, value) in [("token", token), ("id", id)] {
+    for (name, value) in [("token", token), ("id", arguments.id.as_deref())] {
         path.extend(value.map(|value| format!("&{name}={}", percent_encode(value))));
     }
     path + &arguments.content.query()
