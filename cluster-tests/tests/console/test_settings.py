@@ -58,13 +58,13 @@ def test_the_policy_editor_keeps_the_statements_of_other_clients(console, scene)
 
 @LONG
 def test_every_editor_detects_a_conflict_only_in_what_it_overwrites(console, scene):
-    queue = scene.queue("orders")
-    scene.queue("dead")
+    queue, dead = scene.queue("orders"), scene.queue("dead")
 
     def tag(key: str, value: str) -> None:
         scene.sqs.tag_queue(QueueUrl=queue.url, Tags={key: value})
 
     tag("team", "a")
+    dead.set(MessageRetentionPeriod="60")
     console.open(queue_route("orders", "settings"))
     cases = {
         "attributes": ("Delivery delay (seconds)", "5", lambda: queue.set(DelaySeconds="9")),
@@ -86,6 +86,7 @@ def test_every_editor_detects_a_conflict_only_in_what_it_overwrites(console, sce
         interfere()
         console.submit("Save")
         expect(console.dialog.get_by_role("alert")).to_contain_text("Nothing was saved")
+        assert dead.attributes()["MessageRetentionPeriod"] == "60"
         console.dialog_button("Load the current value").click()
         console.field(label).fill(value)
         queue.set(MessageRetentionPeriod=str(3600 * (number + 1)))

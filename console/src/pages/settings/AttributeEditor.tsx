@@ -11,8 +11,11 @@ import { type Attributes, changed } from "./attributes";
 export interface FormProps {
   queue: Resource;
   attributes: Attributes;
-  /** Stores those of the attributes that the user has changed, unless someone else has changed them too. */
-  save: (attributes: Attributes) => Promise<void>;
+  /**
+   * Stores those of the attributes that the user has changed, unless someone else has changed them too.
+   * `prepare` runs first, but only if there is no such conflict.
+   */
+  save: (attributes: Attributes, prepare?: () => Promise<void>) => Promise<void>;
 }
 
 export async function loadAttributes(queue: Resource): Promise<Attributes> {
@@ -31,11 +34,12 @@ function AttributeEditor({ queue, what, Form, isWide }: Props) {
   return (
     <Editor title={`Edit the ${what}`} isWide={isWide} load={() => loadAttributes(queue)}>
       {(attributes, guard) => {
-        const save = async (edited: Attributes) => {
+        const save: FormProps["save"] = async (edited, prepare) => {
           const Attributes = changed(attributes, edited);
           const names = Object.keys(Attributes);
-          if (names.length === 0) return;
           await guard((it) => names.map((name) => it[name]));
+          await prepare?.();
+          if (names.length === 0) return;
           await onQueue(queue, "SetQueueAttributes", { Attributes });
           notify(`Saved the settings of ${queue.name}.`);
         };

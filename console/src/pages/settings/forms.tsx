@@ -97,12 +97,11 @@ export function RedrivePolicyForm({ queue, attributes, save }: FormProps) {
   const [values, bind] = useForm({ ...parseRedrivePolicy(attributes.RedrivePolicy), mayExtend: true });
   const submit = async () => {
     const RedrivePolicy = redrivePolicy(values.target, values.receives, queue);
-    if (RedrivePolicy) {
-      const target = resolveQueue(values.target, queue);
-      await refuseLoop(queue, target);
-      await prepareTarget([queue, Number(attributes[RETENTION.name])], target, values.mayExtend);
-    }
-    await save({ RedrivePolicy });
+    if (!RedrivePolicy) return save({ RedrivePolicy });
+    const target = resolveQueue(values.target, queue);
+    const seconds = Number(attributes[RETENTION.name]);
+    await refuseLoop(queue, target);
+    await save({ RedrivePolicy }, () => prepareTarget([queue, seconds], target, values.mayExtend));
   };
   return (
     <DialogForm submit="Save" onSubmit={submit}>
