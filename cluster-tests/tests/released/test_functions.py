@@ -1,12 +1,13 @@
-"""Mappings, filter policies and `squorum function run` with the data and the nodes of 0.3.0."""
+"""Mappings, filter policies and `squorum function run` with the data and the nodes of releases."""
 
 import json
 import time
 
 import pytest
 
-from squorum_tests.nodes.cluster import Cluster
-from squorum_tests.nodes.released import RELEASES
+from squorum_tests.nodes.cluster import Cluster, output_of
+from squorum_tests.nodes.released import RELEASES, newest_below
+from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.function import ERROR, Function, write_configuration
 from squorum_tests.programs.lambda_runtimes import Host, function_run, python
 from squorum_tests.sqs import client
@@ -16,6 +17,7 @@ from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.topic import sns_at
 
 EXCLUDES_EVERY_STRING = {"kind": [{"anything-but": {"prefix": ""}}]}
+COUNT_HANDOVER_LEVEL = 18
 
 
 @pytest.fixture
@@ -101,3 +103,35 @@ def test_the_visibility_timeout_of_a_handler_holds_on_an_old_node(old_node, tmp_
         runner.wait_until(lambda: len(runner.calls) >= 3)
         time.sleep(1)
         assert runner.bodies == [*bodies, bodies[1]]
+
+
+@pytest.mark.long("restarts a node several times")
+def test_counts_are_handed_over_only_after_the_upgrade(make_node, function, tmp_path):
+    release = newest_below(COUNT_HANDOVER_LEVEL)
+    arguments = write_configuration(tmp_path / "squorum.toml", [function])
+    node = make_node(program=release.binary(), arguments=arguments)
+    node.start()
+    wait_for(lambda: node.status()["feature_level"] == release.feature_level)
+    source = create_queue(node)
+    Mapping(lambda_at(node.endpoint), source.arn, function.name)
+
+    def calls() -> int:
+        (listed,) = json.loads(output_of(node, "function", "list", "-o", "json"))["functions"]
+        return listed["triggers"][0]["delivery"]["calls"]
+
+    def call_once() -> None:
+        source.send()
+        wait_until_empty(source)
+
+    upgrade(node)
+    call_once()
+    upgrade(node)
+    call_once()
+    # A successor looks for the counts of its predecessor every two seconds.
+    time.sleep(5)
+    assert calls() == 1
+
+    output_of(node, "upgrade", "finish")
+    upgrade(node)
+    call_once()
+    wait_for(lambda: calls() == 2)
