@@ -124,7 +124,7 @@ def test_a_repeated_publish_is_deduplicated(console, scene):
         with console.page.expect_response("**/match?*"):
             console.submit("Publish")
         expect(console.dialog.get_by_role("list", name="Matches")).to_be_visible()
-    console.finish("discarded if its body")
+    console.finish("a duplicate only if its body")
     scene.wait_for_bodies(inbox, "hello")
 
     inbox = prepare("ids.fifo")
