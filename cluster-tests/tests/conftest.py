@@ -118,17 +118,21 @@ def released_program():
 
 @pytest.fixture
 def make_cluster(request, tmp_path):
-    """Makes a cluster of the test's own, not started: three nodes on machines of a network whose
-    links can be cut. Arguments are those of `in_namespaces` from `arguments` on."""
-    reason = network.why_not_available()
-    if reason is not None:
+    """Creates a cluster of three nodes without starting it. Each node has a network namespace, so
+    links can be cut. A core test runs without root and gets nodes on the loopback interface."""
+    is_core = request.node.get_closest_marker("core")
+    if not is_core and (reason := network.why_not_available()):
         pytest.skip(reason)
     nodes = request.node.stash.setdefault(OWN_NODES, [])
     with contextlib.ExitStack() as networks:
 
         def make(**more) -> Cluster:
-            machines = networks.enter_context(network.Network(3))
-            cluster = in_namespaces(tmp_path / f"cluster{len(nodes)}", machines, **more)
+            directory = tmp_path / f"cluster{len(nodes)}"
+            if is_core:
+                cluster = on_loopback(directory, **more)
+            else:
+                machines = networks.enter_context(network.Network(3))
+                cluster = in_namespaces(directory, machines, **more)
             nodes.extend(cluster.nodes)
             return cluster
 

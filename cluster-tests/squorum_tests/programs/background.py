@@ -3,13 +3,12 @@
 import contextlib
 import signal
 import subprocess
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 
-READY_SECONDS_MAX = 60.0
+from squorum_tests.waiting import wait_for
+
 END_SECONDS_MAX = 60.0
-DONE_SECONDS_MAX = 90.0
 LOG_CHARACTERS_SHOWN = 3000
 
 
@@ -31,12 +30,12 @@ def ended_by_a_signal(
     def shown() -> str:
         return log_path.read_text(errors="replace")[-LOG_CHARACTERS_SHOWN:]
 
+    def output() -> str:
+        assert process.poll() is None, f"ended with {process.returncode}: {shown()}"
+        return log_path.read_text(errors="replace")
+
     try:
-        deadline = time.monotonic() + READY_SECONDS_MAX
-        while ready not in log_path.read_text(errors="replace"):
-            assert process.poll() is None, f"ended with {process.returncode}: {shown()}"
-            assert time.monotonic() < deadline, f"not ready: {shown()}"
-            time.sleep(0.1)
+        wait_for(lambda: ready in output())
         yield
         assert process.poll() is None, f"ended by itself: {shown()}"
         process.send_signal(signal.SIGTERM)
@@ -44,10 +43,3 @@ def ended_by_a_signal(
     finally:
         process.kill()
         process.wait()
-
-
-def wait_for(is_done: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + DONE_SECONDS_MAX
-    while not is_done():
-        assert time.monotonic() < deadline, "not done"
-        time.sleep(0.1)
