@@ -10,7 +10,7 @@ use squorum_functions::records::job_state;
 use squorum_functions::{PushHost, has_problem};
 use squorum_proto::push::{DropReport, JobReport, JobState};
 use squorum_records::{Change, ChangeError, RecordError, TypedRecords};
-use squorum_types::{Feature, Timestamp};
+use squorum_types::Timestamp;
 use tokio::time::sleep;
 
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -41,9 +41,7 @@ pub(super) fn resume(host: &dyn PushHost, id: &str) {
 pub(super) async fn run(host: &dyn PushHost) {
     loop {
         sleep(INTERVAL).await;
-        if Feature::SavedJobStates.is_enabled_at(host.feature_level())
-            && let Err(error) = Box::pin(round(host)).await
-        {
+        if let Err(error) = Box::pin(round(host)).await {
             tracing::debug!(%error, "could not save the state of the failing jobs");
         }
     }

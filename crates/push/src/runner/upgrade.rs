@@ -11,7 +11,7 @@ use squorum_proto::topic::{Subscription, Topic};
 use squorum_records::TypedRecords;
 use squorum_records::{Change, Record};
 use squorum_topics::{SubscriptionArn, records};
-use squorum_types::{Feature, QueueArn, Timestamp};
+use squorum_types::{QueueArn, Timestamp};
 use tokio::time::sleep;
 
 use super::jobs::{find_queue, mapping_key, mapping_pages, subscription_pages};
@@ -37,23 +37,19 @@ pub(super) async fn run(host: &dyn PushHost, started_at: Timestamp) {
 
 async fn round(host: &dyn PushHost, started_at: Timestamp) -> Result<(), UpgradeError> {
     let mut count = 0;
-    if Feature::MappingGrants.is_enabled_at(host.feature_level()) {
-        let mut pages = mapping_pages();
-        while let Some(page) = pages.next(host).await? {
-            // A disabled mapping records its queue when it is enabled.
-            let is_due = |it: &Record<Mapping>| it.value.is_enabled && it.value.queue_id.is_none();
-            for mapping in page.into_iter().filter(is_due) {
-                record_queue(host, mapping, started_at).await?;
-                count += 1;
-            }
+    let mut pages = mapping_pages();
+    while let Some(page) = pages.next(host).await? {
+        // A disabled mapping records its queue when it is enabled.
+        let is_due = |it: &Record<Mapping>| it.value.is_enabled && it.value.queue_id.is_none();
+        for mapping in page.into_iter().filter(is_due) {
+            record_queue(host, mapping, started_at).await?;
+            count += 1;
         }
     }
-    if Feature::SecretQueries.is_enabled_at(host.feature_level()) {
-        let mut pages = subscription_pages();
-        while let Some(page) = pages.next(host).await? {
-            for marker in page.iter().filter(|it| it.value.function_arn.is_empty()) {
-                count += usize::from(mask_url(host, &marker.value.arn).await?);
-            }
+    let mut pages = subscription_pages();
+    while let Some(page) = pages.next(host).await? {
+        for marker in page.iter().filter(|it| it.value.function_arn.is_empty()) {
+            count += usize::from(mask_url(host, &marker.value.arn).await?);
         }
     }
     if count > 0 {

@@ -26,8 +26,7 @@ pub enum Exposure {
 /// calling this function again. Encryption may have been enabled in the meantime, after the first
 /// attempt had already written the secret in plaintext.
 pub fn is_always_encrypted(records: &dyn Records) -> Result<bool, RecordError> {
-    let has_flag = Feature::ExposureTracking.is_enabled_at(records.feature_level());
-    Ok(has_flag && records.read(&RecordKey::encryption())?.is_some())
+    Ok(records.read(&RecordKey::encryption())?.is_some())
 }
 
 /// Builds the encryption record for a running cluster that is enabling encryption or switching to a

@@ -11,12 +11,9 @@ const TAG_DIGITS: usize = 4;
 
 /// Returns the form of a subscription's URL that is stored without encryption.
 pub fn stored_url(url: &str, feature_level: u32) -> String {
-    if Feature::SecretPaths.is_enabled_at(feature_level) {
-        mask_secrets(url)
-    } else if Feature::SecretQueries.is_enabled_at(feature_level) {
-        mask_query(url)
-    } else {
-        mask_password(url)
+    match Feature::SecretPaths.is_enabled_at(feature_level) {
+        true => mask_secrets(url),
+        false => mask_query(url),
     }
 }
 
@@ -148,8 +145,8 @@ mod tests {
             prop_assert!(!shown.contains("SECRET"), "{shown}");
             prop_assert_eq!(stored_url(&url, 18), shown.as_str());
             prop_assert!(stored_url(&url, 17).contains("SECRET"));
-            for level in [11, 17, 18] {
-                prop_assert_eq!(mask_secrets(&stored_url(&url, level)), shown.as_str());
+            for mask in [mask_password, mask_query, mask_secrets] {
+                prop_assert_eq!(mask_secrets(&mask(&url)), shown.as_str());
             }
         }
     }

@@ -9,15 +9,12 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use squorum_proto::schedule::Group;
-use squorum_records::{
-    Change, ChangeError, Record, RecordError, RecordKey, RecordKind, TypedRecords,
-};
+use squorum_records::{Change, Record, RecordError, RecordKey, RecordKind, TypedRecords};
 use squorum_types::service::{
     Authorized, CreateQueue, CreationPermit, NewResource, QueueInfo, ServiceError,
 };
 use squorum_types::{
-    AccountId, AttributeChanges, Caller, Feature, QueueArn, QueueAttributes, QueueName, QueueTags,
-    Region,
+    AccountId, AttributeChanges, Caller, QueueArn, QueueAttributes, QueueName, QueueTags, Region,
 };
 
 use crate::{GroupArn, ScheduleError, ScheduleStore};
@@ -86,7 +83,7 @@ pub async fn create(
     let new = Group {
         tags,
         token_digest: token_digest.clone().unwrap_or_default(),
-        ..new_group(store, arn)?
+        ..new_group(store, arn)
     };
     let _permit = admit(store, caller, &new).await?;
     let is_retry_of = |old: &Group| {
@@ -186,7 +183,7 @@ pub(crate) async fn ensure_queue(
 ) -> Result<Arc<QueueInfo>, ScheduleError> {
     let mut group = find(store, arn)?.value;
     if group.id.is_empty() {
-        let new = new_group(store, arn)?;
+        let new = new_group(store, arn);
         let _permit = admit(store, caller, &new).await?;
         let plan = || {
             Ok::<_, ScheduleError>(match store.get::<Group>(&key_of(&new))? {
@@ -263,15 +260,12 @@ async fn admit(
     permit.await.map(Some)
 }
 
-fn new_group(store: &dyn ScheduleStore, arn: &GroupArn) -> Result<Group, ChangeError> {
-    if !Feature::Schedules.is_enabled_at(store.feature_level()) {
-        return Err(ChangeError::FeatureNotEnabled);
-    }
-    Ok(Group {
+fn new_group(store: &dyn ScheduleStore, arn: &GroupArn) -> Group {
+    Group {
         id: random_id(store),
         created_at_ms: store.now().0,
         ..unstored(arn)
-    })
+    }
 }
 
 pub(crate) fn random_id(store: &dyn ScheduleStore) -> Bytes {

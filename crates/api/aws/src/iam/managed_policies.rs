@@ -4,7 +4,7 @@ use serde_json::Value;
 use squorum_identities::{AwsManaged, policy_arn, policy_key};
 use squorum_proto::identity::{ManagedPolicy, PolicyVersion};
 use squorum_records::TypedRecords;
-use squorum_records::{Change, ChangeError, Record, RecordKey};
+use squorum_records::{Change, Record, RecordKey};
 use squorum_types::AccountId;
 
 use super::context::Context;
@@ -31,20 +31,6 @@ impl Context<'_> {
         match AwsManaged::find(arn) {
             Some(policy) => Ok(from_aws_managed(policy)),
             None => Ok(self.customer_policy(account, arn)?.1.value),
-        }
-    }
-
-    /// Checks that an AWS managed policy can be used at the cluster's current feature level.
-    ///
-    /// A new version of Squorum may add AWS managed policies that older versions do not recognize.
-    /// Until the upgrade is finished, a node may still be running the older version or be rolled
-    /// back to it, so records and sessions must not refer to the new policies yet.
-    pub(crate) fn check_referable(&self, arn: &str) -> Result<(), IamError> {
-        match AwsManaged::find(arn) {
-            Some(policy) if policy.feature_level > self.identities.feature_level() => {
-                Err(ChangeError::FeatureNotEnabled.into())
-            }
-            _ => Ok(()),
         }
     }
 
@@ -143,7 +129,7 @@ impl Context<'_> {
         difference: i32,
     ) -> Result<Change, IamError> {
         if AwsManaged::find(arn).is_some() {
-            return self.check_referable(arn).map(|()| change);
+            return Ok(change);
         }
         let (key, mut found) = self.editable_policy(arn)?;
         let count = counter(&mut found.value);

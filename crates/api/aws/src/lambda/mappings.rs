@@ -276,17 +276,14 @@ async fn authorized_queue(
 /// Makes the caller the owner of a mapping.
 fn set_owner(context: &Context<'_>, mapping: &mut Mapping) {
     let call = context.call;
-    let is_stored = Feature::MappingGrants.is_enabled_at(call.backend.feature_level());
-    let credential = call.requester().credential().filter(|_| is_stored);
     mapping.principal.clone_from(&call.caller.principal);
-    mapping.owner = credential.map(|it| Owner::describe(it));
+    mapping.owner = call.requester().credential().map(|it| Owner::describe(it));
 }
 
 /// Records the queue for which a mapping has just been authorized.
 fn set_queue(context: &Context<'_>, mapping: &mut Mapping, queue: &QueueInfo) {
     let call = context.call;
-    let is_stored = Feature::MappingGrants.is_enabled_at(call.backend.feature_level());
-    mapping.queue_id = is_stored.then_some(queue.id.0);
+    mapping.queue_id = Some(queue.id.0);
     mapping.queue_policy_digest =
         match call.requester().is_enforced() && queue.account != call.caller.account {
             true => records::policy_digest(queue),

@@ -5,9 +5,7 @@ use serde_json::Value;
 use squorum_functions::{FunctionArn, MappingArn, records};
 use squorum_pipeline::{AccessRequest, Call, Requirement, Resource};
 use squorum_proto::push::Mapping;
-use squorum_records::TypedRecords;
-use squorum_records::{ChangeError, Record};
-use squorum_types::Feature;
+use squorum_records::{Record, TypedRecords};
 use squorum_types::service::Authorized;
 
 use super::error::{invalid, violation};
@@ -267,11 +265,6 @@ impl squorum_pipeline::Operation for Operation<'_> {
             target,
         };
         match route.action {
-            Action::CreateEventSourceMapping
-                if !Feature::PushDelivery.is_enabled_at(call.backend.feature_level()) =>
-            {
-                Err(ChangeError::FeatureNotEnabled.into())
-            }
             Action::CreateEventSourceMapping => mappings::create(context).await.map(Some),
             Action::GetEventSourceMapping => mappings::get(context).map(Some),
             Action::UpdateEventSourceMapping => mappings::update(context).await.map(Some),

@@ -13,7 +13,7 @@ use squorum_topics::{
 use squorum_types::cause::{Cause, CauseKind};
 use squorum_types::service::Authorized;
 use squorum_types::service::{KeyDenial, QueueInfo, ServiceError};
-use squorum_types::{Claimant, Feature, MessageId, QueueArn};
+use squorum_types::{Claimant, MessageId, QueueArn};
 use thiserror::Error;
 
 use super::Sns;
@@ -284,14 +284,10 @@ impl Publisher<'_> {
             return;
         }
         stored.unsubscribe_key = topic.record.value.id.clone();
-        if Feature::SelectiveUnsubscribeTokens
-            .is_enabled_at(self.background.backend.feature_level())
-        {
-            // The runner decides for the other protocols, which keeps this list short.
-            let queues = with_token.filter(|it| it.protocol == Protocol::Sqs);
-            let ids = queues.map(|it| it.id.0.to_vec().into()).collect();
-            stored.queues_with_token = Some(SubscriptionIds { ids });
-        }
+        // The runner decides for the other protocols, which keeps this list short.
+        let queues = with_token.filter(|it| it.protocol == Protocol::Sqs);
+        let ids = queues.map(|it| it.id.0.to_vec().into()).collect();
+        stored.queues_with_token = Some(SubscriptionIds { ids });
     }
 
     /// Looks up a queue and checks whether the topic can deliver a message to it. If delivery is

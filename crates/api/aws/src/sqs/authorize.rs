@@ -6,7 +6,7 @@ use std::sync::Arc;
 use squorum_pipeline::{AccessRequest, Requirement, Resource};
 use squorum_types::limits::LIST_QUEUES_MAX;
 use squorum_types::service::{CreateQueue, ListQueues, Page, QueueInfo, ServiceError};
-use squorum_types::{Caller, Feature, QueueArn, QueueId, QueueTags};
+use squorum_types::{Caller, QueueArn, QueueId, QueueTags};
 
 use super::context::{Context, Queue};
 use super::error::ApiError;
@@ -130,9 +130,7 @@ impl Context<'_> {
             }
             tokio::task::yield_now().await;
         }
-        let is_restricted = requester.is_enforced()
-            && Feature::StoredAuthorization.is_enabled_at(self.service.feature_level());
-        Ok(is_restricted.then_some(allowed))
+        Ok(requester.is_enforced().then_some(allowed))
     }
 
     /// Authorizes a receive request again after a long poll, because the caller's access key or the

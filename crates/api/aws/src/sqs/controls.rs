@@ -5,10 +5,10 @@
 
 use std::sync::Arc;
 
+use squorum_types::QueueTags;
 use squorum_types::controls::{Control, Controls, PREFIX};
 use squorum_types::names::{PROCESSING_TIME_TAG, intended_tag};
 use squorum_types::service::{CreateQueue, QueueInfo, ServiceError};
-use squorum_types::{Feature, QueueTags};
 
 use super::context::{Context, Queue};
 use super::error::ApiError;
@@ -39,12 +39,12 @@ impl Context<'_> {
             !self.call.requester().is_enforced() || self.call.allows(permission, &access)?;
         tags.retain(|key, value| {
             let is_repeated = key.starts_with(PREFIX) && stored.get(key) == Some(value);
-            !is_repeated || (is_allowed && self.check_control(key, value).is_ok())
+            !is_repeated || (is_allowed && check_control(key, value).is_ok())
         });
         if tags.keys().any(|key| key.starts_with(PREFIX)) {
             self.call.authorize(permission, &access)?;
         }
-        self.check_controls(tags)?;
+        check_controls(tags)?;
         let key = Control::Paused.key();
         let pause = tags.get(&key).filter(|it| stored.get(&key) != Some(it));
         pause.map_or(Ok(()), |value| self.check_pause_end(value))
@@ -92,7 +92,7 @@ impl Context<'_> {
         create: &mut CreateQueue,
     ) -> Result<(), ApiError> {
         let others = create.tags.iter().try_for_each(check_other);
-        let Err(error) = others.and_then(|()| self.check_controls(&create.tags)) else {
+        let Err(error) = others.and_then(|()| check_controls(&create.tags)) else {
             return Ok(());
         };
         self.service.catch_up().await?;
@@ -101,7 +101,7 @@ impl Context<'_> {
             Err(ServiceError::QueueDoesNotExist) => return Err(error),
             found => drop(found?),
         }
-        if self.check_controls(&create.tags).is_err() {
+        if check_controls(&create.tags).is_err() {
             create.tags.retain(|key, _| !key.starts_with(PREFIX));
         }
         Ok(())
@@ -113,27 +113,18 @@ impl Context<'_> {
         let found = (self.service).find_queue(self.caller, &queue.account, &queue.name);
         found.await
     }
+}
 
-    fn check_controls(&self, tags: &QueueTags) -> Result<(), ApiError> {
-        let mut controls = tags.iter().filter(|(key, _)| key.starts_with(PREFIX));
-        controls.try_for_each(|(key, value)| self.check_control(key, value))
-    }
+fn check_controls(tags: &QueueTags) -> Result<(), ApiError> {
+    let mut controls = tags.iter().filter(|(key, _)| key.starts_with(PREFIX));
+    controls.try_for_each(|(key, value)| check_control(key, value))
+}
 
-    fn check_control(&self, key: &str, value: &str) -> Result<(), ApiError> {
-        if let Err(error) = Controls::default().set_tag(key, value) {
-            let reason = format!("The tag {key} {error}.");
-            let invalid = Control::from_key(key).map_or(key, |_| value);
-            return Err(ApiError::invalid(invalid, "Tags", reason));
-        }
-        match Feature::Controls.is_enabled_at(self.service.feature_level()) {
-            true => Ok(()),
-            false => Err(ApiError::Unsupported {
-                reason: "Delivery controls are not available until the cluster upgrade is \
-                    complete. Upgrade all nodes, then run `squorum upgrade finish`."
-                    .to_owned(),
-            }),
-        }
-    }
+fn check_control(key: &str, value: &str) -> Result<(), ApiError> {
+    Controls::default().set_tag(key, value).map_err(|error| {
+        let invalid = Control::from_key(key).map_or(key, |_| value);
+        ApiError::invalid(invalid, "Tags", format!("The tag {key} {error}."))
+    })
 }
 
 /// Rejects a tag that is not a control and would not have its intended effect.

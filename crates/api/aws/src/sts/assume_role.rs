@@ -5,8 +5,7 @@ use serde_json::{Value, json};
 use squorum_pipeline::AccessRequest;
 use squorum_policy::{Identity, Policy, PolicyKind};
 use squorum_proto::identity::{Role, SessionToken};
-use squorum_records::ChangeError;
-use squorum_types::{AccountId, Caller, Feature};
+use squorum_types::{AccountId, Caller};
 
 use super::session_tags::{self, SessionTags};
 use super::{session, web_identity};
@@ -113,13 +112,6 @@ impl AssumedRole {
             let text = "Squorum does not support provided contexts (sts:SetContext).";
             return Err(IamError::AccessDenied(text.to_owned()));
         }
-        // Do not issue sessions with tags until the upgrade is finished. A node running an older
-        // version would ignore the tags, and so could miss a Deny statement that depends on them.
-        if !self.tags.is_empty()
-            && !Feature::SessionTags.is_enabled_at(context.identities.feature_level())
-        {
-            return Err(ChangeError::FeatureNotEnabled.into());
-        }
         let entity = role.entity.clone().unwrap_or_default();
         let seconds = request.seconds(context, role)?;
         let token = SessionToken {
@@ -225,7 +217,6 @@ impl AssumeRole {
         }
         for arn in &managed_policies {
             context.policy_for(account, arn)?;
-            context.check_referable(arn)?;
         }
         Ok(SessionToken {
             is_limited: size > 0,

@@ -1,5 +1,5 @@
 //! The parts of `AssumeRoleWithWebIdentity` that differ from `AssumeRole`. The pipeline verifies the
-//! token. The result is an ordinary role session, which nodes of older versions accept too.
+//! token. The result is an ordinary role session.
 
 use serde_json::Value;
 use squorum_policy::{Identity, Principal};

@@ -3,7 +3,7 @@
 use squorum_functions::{EndpointError, EndpointUrl, FunctionArn};
 use squorum_proto::topic::Protocol;
 use squorum_topics::TopicArn;
-use squorum_types::{Feature, QueueArn};
+use squorum_types::QueueArn;
 
 use crate::lambda;
 use crate::sns::Context;
@@ -83,10 +83,6 @@ impl Endpoint {
                     super::confirmation::recipient(context, context.topic_arn()?, queue);
                 recipient.await.map(drop)
             }
-            _ if !Feature::PushDelivery.is_enabled_at(service.feature_level()) => Err(invalid(
-                "Protocol: not supported until the cluster upgrade is completed with `squorum \
-                 upgrade finish`",
-            )),
             Endpoint::Url(url) => check_url(service, url).await,
             Endpoint::Function(function) => {
                 lambda::authorize_invoke(context.call, function)?;

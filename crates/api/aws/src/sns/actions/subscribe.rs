@@ -157,17 +157,16 @@ fn requested_subscription(
     endpoint: &Endpoint,
     existing: Option<&Subscription>,
 ) -> Result<Subscription, SnsError> {
-    let level = context.service.feature_level();
     let before = existing.cloned().unwrap_or_else(|| Subscription {
         arn: format!("{}:{}", topic.arn, context.new_id()),
         protocol: endpoint.protocol().into(),
-        endpoint: stored_url(&request.endpoint, level),
+        endpoint: stored_url(&request.endpoint, context.service.feature_level()),
         owner: context.caller.account.to_string(),
         principal: context.caller.principal.clone(),
         ..Subscription::default()
     });
     let requested =
-        subscription_attributes::with_attributes(before, &topic.arn, level, &request.attributes);
+        subscription_attributes::with_attributes(before, &topic.arn, &request.attributes);
     match requested.map_err(SnsError::in_attributes_parameter)? {
         requested if existing.is_none_or(|existing| *existing == requested) => Ok(requested),
         _ => Err(invalid(

@@ -79,8 +79,7 @@ pub(super) async fn set(context: &Context<'_>, request: Request) -> ActionResult
     Box::pin(authorize_redrive(context, [attribute])).await?;
     let plan = || {
         let (topic, old) = find_active(context)?;
-        let level = context.service.feature_level();
-        let new = subscription_attributes::with_attributes(old, &topic.arn, level, [attribute])?;
+        let new = subscription_attributes::with_attributes(old, &topic.arn, [attribute])?;
         check_filter_count(
             &new,
             &records::subscriptions_of(context.service, &topic.arn)?,

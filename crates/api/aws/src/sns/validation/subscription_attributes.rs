@@ -2,7 +2,7 @@
 
 use squorum_proto::topic::{Protocol, Subscription};
 use squorum_topics::{FilterPolicy, TopicArn, records};
-use squorum_types::{Feature, QueueArn, QueueName};
+use squorum_types::{QueueArn, QueueName};
 
 use super::{boolean, check_length, delivery_policy, json};
 use crate::protocol::echo;
@@ -18,7 +18,6 @@ const DELIVERY_POLICY_BYTES_MAX: usize = 2_048;
 pub(in crate::sns) fn with_attributes<'a>(
     mut subscription: Subscription,
     topic: &TopicArn,
-    feature_level: u32,
     attributes: impl IntoIterator<Item = (&'a String, &'a String)>,
 ) -> Result<Subscription, SnsError> {
     for (name, value) in attributes {
@@ -49,14 +48,6 @@ pub(in crate::sns) fn with_attributes<'a>(
             ("DeliveryPolicy", _) => {
                 check_length(name, value, DELIVERY_POLICY_BYTES_MAX)?;
                 subscription.delivery_policy = delivery_policy::validate_for_subscription(value)?;
-                if !Feature::DeliveryPolicies.is_enabled_at(feature_level)
-                    && !subscription.delivery_policy.is_empty()
-                {
-                    return Err(invalid(
-                        "DeliveryPolicy: not supported until the cluster upgrade is \
-                         completed with `squorum upgrade finish`",
-                    ));
-                }
             }
             ("ReplayPolicy" | "SubscriptionRoleArn", "" | "{}") => {}
             ("ReplayPolicy", _) => {

@@ -37,9 +37,7 @@ pub(super) async fn handle(
             .await?;
     }
     let policy = changes.policy.as_ref().and_then(Option::as_deref);
-    changes.policy_principals = context
-        .bind_principals(&queue.account, &queue.name, policy)
-        .await?;
+    changes.policy_principals = context.bind_principals(policy)?;
     let set = context
         .service
         .set_queue_attributes(context.caller, queue, changes);
