@@ -15,20 +15,16 @@ from pathlib import Path
 import pytest
 
 from squorum_tests.repository import ROOT
+from squorum_tests.size import LONG
 
 DIRECTORY = ROOT / "cluster-tests/released"
 INSTALLER = ROOT / "scripts/install-released"
+# The lowest feature level at which a node serves. Data at a lower level is converted.
+REQUIRED_LEVEL = 17
 # The feature level that introduced each feature.
 AUTHENTICATION_LEVEL = 3
-TOPICS_LEVEL = 4
 NEW_IDS_ON_MOVE_LEVEL = 5
 CLUSTER_KEYS_LEVEL = 6
-PUSH_DELIVERY_LEVEL = 7
-MESSAGE_ACTIONS_LEVEL = 9
-PLACEMENT_LEVEL = 10
-REPAIR_LEVEL = 14
-SCHEDULES_LEVEL = 17
-ALPHANUMERIC_HANDLES_LEVEL = 18
 
 
 @dataclass(frozen=True)
@@ -43,9 +39,15 @@ class Release:
     def __str__(self) -> str:
         return self.version
 
+    @property
+    def directory(self) -> Path:
+        return DIRECTORY / self.commit[:7]
+
     def binary(self) -> Path:
-        """Returns the cached binary, installing it first if necessary."""
-        return _install(self.version)
+        """Returns the binary, or skips the test if it is not at hand. Only the long tier builds it."""
+        if not (path := _install(self.version)).exists():
+            pytest.skip(f"the binary of {self} is not at hand; scripts/install-released builds it")
+        return path
 
     def unpack(self, data_set: str, directory: Path) -> tuple[dict, list[Path]]:
         """Returns the manifest of a data set and the data directories of its nodes."""
@@ -58,18 +60,18 @@ class Release:
         return directory / "backup"
 
     def manifest(self, data_set: str) -> dict:
-        return json.loads((DIRECTORY / self.commit[:7] / f"{data_set}.json").read_text())
+        return json.loads((self.directory / f"{data_set}.json").read_text())
 
     def _extract(self, name: str, directory: Path) -> None:
         directory.mkdir(parents=True)
-        archive = DIRECTORY / self.commit[:7] / f"{name}.tar.zst"
+        archive = self.directory / f"{name}.tar.zst"
         subprocess.run(["tar", "--zstd", "--sparse", "-xf", archive, "-C", directory], check=True)
 
 
 @functools.cache
 def _install(version: str) -> Path:
     # The script locks the cache, so parallel test processes can call it.
-    subprocess.run([INSTALLER, version], check=True)
+    subprocess.run([INSTALLER, *(() if LONG else ("--no-build",)), version], check=True)
     cache = os.environ.get("SQUORUM_RELEASED_CACHE") or Path.home() / ".cache/squorum/released"
     return Path(cache).resolve() / version / "squorum"
 
@@ -89,7 +91,7 @@ def newest_below(feature_level: int) -> Release:
 
 
 def tier_of(release: Release, releases: list[Release]) -> list[pytest.MarkDecorator]:
-    """Returns marks that limit `make test` to the oldest and the newest of `releases`."""
+    """Returns marks that limit the short form to the oldest and the newest of `releases`."""
     if release in (releases[0], releases[-1]):
         return []
     return [pytest.mark.long("the short form covers the oldest and the newest release")]
@@ -104,5 +106,7 @@ def _read_feature_level() -> int:
 
 RELEASES = _read_releases()
 FIRST_RELEASE = RELEASES[0]
+# The releases whose clusters upgrade one node at a time, and can roll back.
+ROLLING_RELEASES = [it for it in RELEASES if it.feature_level >= REQUIRED_LEVEL]
 # The feature level of the build under test, which a cluster uses after `squorum upgrade finish`.
 FEATURE_LEVEL = _read_feature_level()

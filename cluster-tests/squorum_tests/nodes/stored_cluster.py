@@ -13,7 +13,8 @@ from botocore.compat import get_current_datetime
 from squorum_tests.faults.wall_clock import WallClock
 from squorum_tests.nodes.cluster import Cluster, peers_on_loopback
 from squorum_tests.nodes.node import Node
-from squorum_tests.nodes.released import FEATURE_LEVEL, Release
+from squorum_tests.nodes.released import Release
+from squorum_tests.nodes.upgrading import finish_upgrade
 
 INITIAL_AGE_SECONDS = 5.0
 
@@ -61,11 +62,7 @@ class StoredCluster(Cluster):
             assert node.stop() == 0, node.log_tail()
 
     def finish_upgrade(self) -> None:
-        # With authentication on, the command reads the owner token from the data directory.
-        with mock.patch.dict("os.environ", SQUORUM_DATA_DIR=str(self.nodes[0].data_dir)):
-            result = self.command(0, "upgrade", "finish")
-        assert result.returncode == 0, result.stderr
-        assert f"uses feature level {FEATURE_LEVEL}" in result.stdout
+        finish_upgrade(self.nodes[0])
 
 
 @contextlib.contextmanager
@@ -76,7 +73,22 @@ def stored_cluster(
     make_node: Callable[..., Node],
     arguments: tuple[str, ...] = (),
 ) -> Iterator[StoredCluster]:
-    """Starts the build under test on a copy of a data set.
+    """Starts the build under test on a copy of a data set."""
+    with unpacked_cluster(release, data_set, directory, make_node, arguments) as cluster:
+        cluster.start()
+        cluster.wait_until_well()
+        yield cluster
+
+
+@contextlib.contextmanager
+def unpacked_cluster(
+    release: Release,
+    data_set: str,
+    directory: Path,
+    make_node: Callable[..., Node],
+    arguments: tuple[str, ...] = (),
+) -> Iterator[StoredCluster]:
+    """Creates the nodes for a copy of a data set, without starting them.
 
     The nodes listen on free ports instead of the recorded ones, so several copies can run at once.
     """
@@ -89,8 +101,6 @@ def stored_cluster(
         ]
         cluster = StoredCluster(nodes, manifest, directory)
         with mock.patch("botocore.auth.get_current_datetime", cluster.now):
-            cluster.start()
-            cluster.wait_until_well()
             yield cluster
 
 

@@ -7,7 +7,6 @@ import time
 import uuid
 from collections.abc import Iterator
 
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.node import ADMIN_DEADLINE_SECONDS
 from squorum_tests.nodes.stored import RECEIVE_DEADLINE_SECONDS, queue, queue_names
 from squorum_tests.nodes.stored_cluster import StoredCluster
@@ -17,6 +16,7 @@ from squorum_tests.sqs import client
 from squorum_tests.sqs.mapping import lambda_at
 from squorum_tests.sqs.queue import Queue, md5
 from squorum_tests.sqs.topic import Subscription, sns_at
+from squorum_tests.waiting import wait_for
 
 FUNCTION = "worker"
 REPLICATION_FACTOR = 3
@@ -104,7 +104,7 @@ def check_mapping_runs(cluster: StoredCluster, function: Function) -> None:
 
 
 def wait_until_empty(source: Queue) -> None:
-    settled(lambda: source.counters() == (0, 0, 0) or None, f"{source.name} is not empty")
+    wait_for(lambda: source.counters() == (0, 0, 0))
 
 
 def check_subscription(cluster: StoredCluster) -> None:
@@ -119,7 +119,7 @@ def check_subscription(cluster: StoredCluster) -> None:
         sns.publish(TopicArn=manifest["topic"], Message=message)
         request = hook.wait_for(1)[0]
         # A retry after the end of this block could reach the receiver of another test.
-        settled(lambda: backlog(cluster) == 0 or None, "the notification was not deleted")
+        wait_for(lambda: backlog(cluster) == 0)
     assert request.headers["x-amz-sns-subscription-arn"] == listed["SubscriptionArn"]
     assert request.json()["Message"] == message
 

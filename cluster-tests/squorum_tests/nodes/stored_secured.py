@@ -5,7 +5,6 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from squorum_tests.nodes import keys
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.stored import (
     bodies,
     by_group,
@@ -22,6 +21,7 @@ from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.topic import follow, queue_arn, typed
+from squorum_tests.waiting import wait_for
 
 # The number of messages that the release published to each topic.
 STORED_MESSAGES = 40
@@ -111,9 +111,9 @@ def check_session_expiry(cluster: StoredCluster) -> None:
     """Moves the clocks forward by an hour, so this must be the last check that sends requests."""
     identify = connect(cluster, "sts", "session").get_caller_identity
     cluster.set_age(SESSION_SECONDS - 600)
-    settled(lambda: code_of(identify) is None or None, "the session expired early")
+    wait_for(lambda: code_of(identify) is None)
     cluster.set_age(SESSION_SECONDS)
-    settled(lambda: code_of(identify) == "ExpiredToken" or None, "the session did not expire")
+    wait_for(lambda: code_of(identify) == "ExpiredToken")
 
 
 def check_topics(cluster: StoredCluster) -> None:

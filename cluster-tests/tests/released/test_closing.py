@@ -10,6 +10,7 @@ from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.node import Node
 from squorum_tests.nodes.released import FEATURE_LEVEL, newest_below
+from squorum_tests.nodes.upgrading import restart
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.workloads.profile import Profile
@@ -17,6 +18,7 @@ from squorum_tests.workloads.scenarios import one_name
 from squorum_tests.workloads.workload import judge, running
 
 pytestmark = [
+    pytest.mark.released_binary,
     pytest.mark.timeout(900),
     pytest.mark.long("each case restarts three nodes three times"),
 ]
@@ -85,9 +87,7 @@ ROWS = {
 
 def roll(cluster: Cluster, program, row: Row) -> None:
     for node in cluster.nodes:
-        assert node.stop() == 0
-        node.program = program
-        node.start()
+        restart(node, program)
         cluster.wait_until_well()
         for each in cluster.nodes:
             row.probe(each)

@@ -22,7 +22,11 @@ from squorum_tests.sqs.access_keys import ROOT
 
 (RELEASE,) = (release for release in RELEASES if str(release) == "0.4.0")
 
-pytestmark = [pytest.mark.long("rolls three nodes forward and back"), pytest.mark.timeout(600)]
+pytestmark = [
+    pytest.mark.released_binary,
+    pytest.mark.long("rolls three nodes forward and back"),
+    pytest.mark.timeout(600),
+]
 
 
 def use_release(node: Node) -> None:
@@ -106,6 +110,7 @@ def test_an_empty_node_joins_an_unfinished_upgrade_that_is_then_rolled_back(make
 def test_a_node_without_a_secret_stops_when_it_receives_the_keys(start_cluster, make_node):
     cluster = start_cluster(3, Node.found_closed, use_release)
     first = cluster.nodes[0]
+    command(cluster, "cluster", "set", "--replication-factor", "3")
     (own,) = peers_on_loopback(1)
     node = make_node(arguments=(*own[:4], "--seeds", peer_address(first)))
     waiting = Cluster([first, node]).start_waiting(1, through=0)

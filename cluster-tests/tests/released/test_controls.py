@@ -1,11 +1,9 @@
-"""Control tags and dead letters that version 0.3.0 stored, during and after an upgrade."""
+"""Control tags and dead letters that version 0.3.0 stored, after an upgrade."""
 
 import pytest
 
-from squorum_tests.nodes.cluster import on_loopback, started
-from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.nodes.released import newest_below
-from squorum_tests.programs.background import wait_for
+from squorum_tests.nodes.upgrading import restart
 from squorum_tests.programs.web_endpoint import Response, WebEndpoint
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
@@ -17,37 +15,24 @@ from squorum_tests.sqs.controls import (
     diagnosed,
     problems_of,
     remove_controls,
-    report_error,
     set_controls,
     tags_of,
-    through,
 )
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.queue import Queue, code_of
-from squorum_tests.sqs.selected import Browser, dead_letter_all
+from squorum_tests.sqs.selected import Browser
 from squorum_tests.sqs.topic import RAW, Topic, sns_at
 from squorum_tests.sqs.web_subscriber import WebSubscriber, is_signed, redrive_to, retries
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import make
+
+pytestmark = pytest.mark.released_binary
 
 CONTROLS_LEVEL = 16
 RELEASE = newest_below(CONTROLS_LEVEL)
 OLD = {"paused": "true", "max_messages": "1", "max_rate": "fast", "colour": "red"}
-UNSUPPORTED = "AWS.SimpleQueueService.UnsupportedOperation"
 SIGNED_FIELDS = "Message MessageId Subject Timestamp TopicArn Type"
-
-
-def upgrade(node) -> None:
-    assert node.stop() == 0
-    node.program = None
-    node.start()
-
-
-def finish_upgrade(node) -> None:
-    admin = f"http://{node.place.host}:{node.admin_port}"
-    variables = {"SQUORUM_ADMIN": admin, "SQUORUM_DATA_DIR": str(node.data_dir)}
-    done = run_as_user(node.directory, "upgrade", "finish", **variables)
-    assert done.returncode == 0, done.stdout + done.stderr
 
 
 def assert_delivers(queue: Queue) -> None:
@@ -64,46 +49,34 @@ def web():
 
 
 @pytest.fixture
-def old_cluster(tmp_path, web):
-    cluster = on_loopback(tmp_path, ("--shards", "3", "--push-allow", web.url))
-    for node in cluster.nodes:
-        node.program = RELEASE.binary()
-    with started(*cluster.nodes):
-        yield cluster
-        assert [line for node in cluster.nodes for line in node.unexpected_errors()] == []
+def old_node(make_node, web):
+    """A running node of the release."""
+    node = make_node(program=RELEASE.binary(), arguments=("--shards", "3", "--push-allow", web.url))
+    node.start()
+    return node
 
 
-def test_an_upgrade_activates_no_control(old_cluster):
-    first = old_cluster.nodes[0]
-    jobs = make(client.sqs_of_users(first.endpoint), "jobs")
+def test_an_upgrade_activates_no_control(old_node):
+    node = old_node
+    jobs = make(client.sqs_of_users(node.endpoint), "jobs")
     set_controls(jobs, **OLD)
-    for node in old_cluster.nodes:
-        upgrade(node)
-        old_cluster.wait_until_well()
-        upgraded = through(node, jobs)
-        assert code_of(lambda it=upgraded: set_controls(it, max_in_flight=1)) == UNSUPPORTED
-        create, tags = upgraded.sqs.create_queue, control_tags(paused="true")
-        assert code_of(lambda it=create, tags=tags: it(QueueName="new", tags=tags)) == UNSUPPORTED
-        set_controls(upgraded, **OLD)
-        assert_delivers(upgraded)
+    restart(node)
 
-    finish_upgrade(first)
-    for node in old_cluster.nodes:
-        assert_delivers(through(node, jobs))
-        cause = diagnosed(node, jobs, "inactive-controls")["cause"]
-        assert [key for key in control_tags(**OLD) if key.removeprefix(PREFIX) not in cause] == []
-        assert controls_of(node, jobs) == {}
+    assert_delivers(jobs)
+    cause = diagnosed(node, jobs, "inactive-controls")["cause"]
+    assert [key for key in control_tags(**OLD) if key.removeprefix(PREFIX) not in cause] == []
+    assert controls_of(node, jobs) == {}
     # Setting one control does not activate the others.
     set_controls(jobs, max_in_flight=5)
     assert_delivers(jobs)
     assert tags_of(jobs) == control_tags(**OLD, max_in_flight=5)
 
     set_controls(jobs, **OLD)
-    assert controls_of(first, jobs).keys() == {"paused", "max-messages", "max-in-flight"}
+    assert controls_of(node, jobs).keys() == {"paused", "max-messages", "max-in-flight"}
     jobs.send()
     assert jobs.receive() == []
     remove_controls(jobs, "max-rate", "colour")
-    wait_for(lambda: "inactive-controls" not in problems_of(first, jobs))
+    wait_for(lambda: "inactive-controls" not in problems_of(node, jobs))
 
 
 def test_permission_to_tag_can_repeat_and_remove_old_tags_but_not_activate_them(make_node):
@@ -115,8 +88,7 @@ def test_permission_to_tag_can_repeat_and_remove_old_tags_but_not_activate_them(
     key = new_user(iam, "tagger", allow(["sqs:TagQueue", "sqs:UntagQueue"]))
     tagger = Queue(client.of_service("sqs", node.endpoint, key), jobs.url)
     set_controls(tagger, **OLD)
-    upgrade(node)
-    finish_upgrade(node)
+    restart(node)
 
     set_controls(tagger, **OLD)
     assert (tags_of(jobs), controls_of(node, jobs)) == (control_tags(**OLD), {})
@@ -129,9 +101,9 @@ def test_permission_to_tag_can_repeat_and_remove_old_tags_but_not_activate_them(
     assert code_of(lambda: remove_controls(tagger, "paused")) == "AccessDenied"
 
 
-def test_a_repaired_webhook_gets_the_dead_letters_of_the_release(old_cluster, web):
-    first = old_cluster.nodes[0]
-    sqs, topic = client.sqs_of_users(first.endpoint), Topic(sns_at(first.endpoint), "events")
+def test_a_repaired_webhook_gets_the_dead_letters_of_the_release(old_node, web):
+    node = old_node
+    sqs, topic = client.sqs_of_users(node.endpoint), Topic(sns_at(node.endpoint), "events")
     dead, inbox = make(sqs, "dead"), make(sqs, "inbox")
     policies = {"DeliveryPolicy": retries(0), "RedrivePolicy": redrive_to(dead)}
     signed = WebSubscriber(topic, web.route("/signed"), **policies).confirm()
@@ -148,17 +120,10 @@ def test_a_repaired_webhook_gets_the_dead_letters_of_the_release(old_cluster, we
     for hook in (signed, raw):
         hook.answer(Response(200))
 
-    browser = Browser(first, dead)
-    upgrade(first)
-    old_cluster.wait_until_well()
-    # An older runner would give the notification a new ID, which the signature does not cover.
-    assert browser.act("redrive", browser.messages()) == ["no-destination"] * 20
-    for node in old_cluster.nodes[1:]:
-        upgrade(node)
-        old_cluster.wait_until_well()
-    finish_upgrade(first)
+    browser = Browser(node, dead)
+    restart(node)
 
-    found = {(it["source"], it["kind"], it["count"]) for it in causes(first, dead)}
+    found = {(it["source"], it["kind"], it["count"]) for it in causes(node, dead)}
     assert found == {(hook.subscription.arn, "unknown", 10) for hook in (signed, raw)}
     assert browser.act("redrive", browser.messages()) == ["done"] * 20
     for hook in (signed, raw):
@@ -170,20 +135,3 @@ def test_a_repaired_webhook_gets_the_dead_letters_of_the_release(old_cluster, we
     assert [len(hook.wait_for(21)) for hook in (signed, raw)] == [21, 21]
     wait_for(lambda: inbox.counters() == (11, 0, 0))
     assert dead.counters() == (0, 0, 0)
-
-
-def test_a_node_can_be_rolled_back_after_a_consumer_has_reported_an_error(make_node):
-    node = make_node(program=RELEASE.binary())
-    node.start()
-    sqs = client.sqs_of_users(node.endpoint)
-    dead = make(sqs, "dead")
-    source = make(sqs, "source", "dead")
-    upgrade(node)
-    source.send("body")
-    report_error(source, "the database is down", source.receive_one())
-    dead_letter_all(source, dead, 1)
-    assert [(it["kind"], it["text"]) for it in causes(node, dead)] == [("unknown", "")]
-    assert node.stop() == 0
-    node.program = RELEASE.binary()
-    node.start()
-    assert dead.receive_one()["Body"] == "body"

@@ -1,20 +1,22 @@
-"""Mappings, filter policies and `squorum function run` with the data and the nodes of releases."""
+"""Mappings and filter policies that a release stored."""
 
 import json
 import time
 
 import pytest
 
-from squorum_tests.nodes.cluster import Cluster, output_of
+from squorum_tests.nodes.cluster import output_of
 from squorum_tests.nodes.released import RELEASES, newest_below
-from squorum_tests.programs.background import wait_for
-from squorum_tests.programs.function import ERROR, Function, write_configuration
-from squorum_tests.programs.lambda_runtimes import Host, function_run, python
+from squorum_tests.nodes.upgrading import finish_upgrade, restart
+from squorum_tests.programs.function import Function, write_configuration
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.mapping import Mapping, filters, lambda_at, rejected
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.topic import sns_at
+from squorum_tests.waiting import wait_for
+
+pytestmark = pytest.mark.released_binary
 
 EXCLUDES_EVERY_STRING = {"kind": [{"anything-but": {"prefix": ""}}]}
 COUNT_HANDOVER_LEVEL = 18
@@ -28,7 +30,7 @@ def function():
 
 @pytest.fixture
 def old_node(make_node, function, tmp_path):
-    """A running node of the last release that has no lease handles."""
+    """A running node of the last release that accepted such filters."""
     (release,) = (it for it in RELEASES if it.feature_level == 11)
     arguments = write_configuration(tmp_path / "squorum.toml", [function])
     node = make_node(program=release.binary(), arguments=arguments)
@@ -36,15 +38,9 @@ def old_node(make_node, function, tmp_path):
     return node
 
 
-def create_queue(node, **attributes: str) -> Queue:
+def create_queue(node) -> Queue:
     sqs = client.sqs(node.endpoint)
-    return Queue(sqs, sqs.create_queue(QueueName="jobs", Attributes=attributes)["QueueUrl"])
-
-
-def upgrade(node) -> None:
-    node.stop()
-    node.program = None
-    node.start()
+    return Queue(sqs, sqs.create_queue(QueueName="jobs")["QueueUrl"])
 
 
 def test_stored_filters_that_exclude_every_string_can_be_kept(old_node, function):
@@ -58,7 +54,7 @@ def test_stored_filters_that_exclude_every_string_can_be_kept(old_node, function
         "Attributes": {"FilterPolicy": json.dumps(EXCLUDES_EVERY_STRING)},
     }
     sns.subscribe(**subscription)
-    upgrade(old_node)
+    restart(old_node)
 
     sns.subscribe(**subscription)
     mapping.update(BatchSize=5)
@@ -68,41 +64,6 @@ def test_stored_filters_that_exclude_every_string_can_be_kept(old_node, function
     source.send('{"kind": "photo"}')
     wait_until_empty(source)
     assert function.bodies == ['{"kind": "photo"}']
-
-
-@pytest.mark.long("waits for the end of a lease")
-def test_the_visibility_timeout_of_a_function_holds_during_an_upgrade(old_node, function):
-    source = create_queue(old_node, VisibilityTimeout="1")
-    Mapping(lambda_at(old_node.endpoint), source.arn, function.name)
-    upgrade(old_node)
-
-    def back_off(records):
-        source.change({"ReceiptHandle": records[0]["receiptHandle"]}, 600)
-        return ERROR
-
-    for stage in ("unfinished", "finished"):
-        function.answer(back_off, ERROR)
-        for body in ("backs off", "fails"):
-            count = len(function.records)
-            source.send(f"{stage}: {body}")
-            function.wait_for_records(count + 1)
-        function.wait_for_records(count + 2)
-        assert function.bodies[-3:] == [f"{stage}: {it}" for it in ("backs off", "fails", "fails")]
-        assert Cluster([old_node]).command(0, "upgrade", "finish").returncode == 0
-
-
-@pytest.mark.long("starts a released version")
-def test_the_visibility_timeout_of_a_handler_holds_on_an_old_node(old_node, tmp_path):
-    source = create_queue(old_node, VisibilityTimeout="1")
-    bodies = [json.dumps([source.url, seconds, "raise"]) for seconds in (600, 2)]
-    for body in bodies:
-        source.send(body)
-    flags = ("--batch-size", "1", "--timeout", "900")
-    command = function_run("jobs", python("backing_off.handler"), *flags)
-    with Host(command, tmp_path / "host", old_node.endpoint) as runner:
-        runner.wait_until(lambda: len(runner.calls) >= 3)
-        time.sleep(1)
-        assert runner.bodies == [*bodies, bodies[1]]
 
 
 @pytest.mark.long("restarts a node several times")
@@ -123,15 +84,15 @@ def test_counts_are_handed_over_only_after_the_upgrade(make_node, function, tmp_
         source.send()
         wait_until_empty(source)
 
-    upgrade(node)
+    restart(node)
     call_once()
-    upgrade(node)
+    restart(node)
     call_once()
     # A successor looks for the counts of its predecessor every two seconds.
     time.sleep(5)
     assert calls() == 1
 
-    output_of(node, "upgrade", "finish")
-    upgrade(node)
+    finish_upgrade(node)
+    restart(node)
     call_once()
     wait_for(lambda: calls() == 2)

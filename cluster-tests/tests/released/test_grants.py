@@ -4,8 +4,8 @@ import pytest
 
 from squorum_tests.backup.repository import Repository
 from squorum_tests.nodes import keys
-from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.released import RELEASES
+from squorum_tests.nodes.upgrading import finish_upgrade, restart
 from squorum_tests.programs.function import Function, write_configuration
 from squorum_tests.programs.web_endpoint import WebEndpoint
 from squorum_tests.sqs import client
@@ -17,28 +17,15 @@ from squorum_tests.sqs.policies import allow, deny, document
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.topic import Topic
 from squorum_tests.sqs.web_subscriber import WebSubscriber, redrive_to, subscribe, with_masked_path
+from squorum_tests.waiting import wait_for
+
+pytestmark = pytest.mark.released_binary
 
 (RELEASE,) = (release for release in RELEASES if str(release) == "0.3.0")
 TOKEN = "no-line-has-this"
 
 
-@pytest.fixture
-def finish(monkeypatch):
-    def run(node):
-        monkeypatch.setenv("SQUORUM_DATA_DIR", str(node.data_dir))
-        finished = Cluster([node]).command(0, "upgrade", "finish")
-        assert finished.returncode == 0, finished.stderr
-
-    return run
-
-
-def restart(node, program=None):
-    assert node.stop() == 0
-    node.program = program
-    node.start()
-
-
-def test_mappings_keep_running_unless_they_are_denied(make_node, tmp_path, finish):
+def test_mappings_keep_running_unless_they_are_denied(make_node, tmp_path):
     def mapped(name, user_iam=None, **attributes):
         key = new_user(user_iam or iam, name, allow(["lambda:*", "sqs:*"]))
         if user_iam:
@@ -80,17 +67,17 @@ def test_mappings_keep_running_unless_they_are_denied(make_node, tmp_path, finis
         new_user(iam, "deleted", deny("*"))
 
         restart(node)
+        node.wait_for_log("upgraded stored mappings")
         replace(later)
         check()
-        finish(node)
-        node.wait_for_log("upgraded stored mappings")
+        finish_upgrade(node)
         restart(node)
         check()
         replace(replaced)
         assert_stopped(node, replaced, "no longer exists")
 
 
-def test_a_token_in_a_url_becomes_a_secret(make_node, tmp_path, finish):
+def test_a_token_in_a_url_becomes_a_secret(make_node, tmp_path):
     def check(count):
         assert [it["Endpoint"] for it in topic.subscriptions()] == [hook.url]
         assert subscribe(topic, hook.url, **redrive).arn == hook.subscription.arn
@@ -113,14 +100,12 @@ def test_a_token_in_a_url_becomes_a_secret(make_node, tmp_path, finish):
         hook = WebSubscriber(topic, route, f"{route.url}?token={TOKEN}", **redrive).confirm()
 
         restart(node)
+        node.wait_for_log("upgraded stored mappings")
         check(1)
         assert TOKEN not in node.admin_get(f"/topics/{ACCOUNT}/t", 30)[1]
-        restart(node, RELEASE.binary())
+        finish_upgrade(node)
+        wait_for(lambda: node.log_path.read_text().count("upgraded stored mappings") == 2)
         check(2)
-        restart(node)
-        finish(node)
-        node.wait_for_log("upgraded stored mappings")
-        check(3)
         Repository(tmp_path / "backup", tmp_path).create(node)
         assert keys.files_with(tmp_path / "backup", with_masked_path(route.url).encode())
         assert keys.files_with(tmp_path / "backup", TOKEN.encode()) == []

@@ -7,10 +7,9 @@ from botocore.exceptions import ClientError
 
 from squorum_tests.backup.repository import Repository
 from squorum_tests.nodes import keys
-from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.node import Node
 from squorum_tests.nodes.released import newest_below
-from squorum_tests.programs.background import wait_for
+from squorum_tests.nodes.upgrading import finish_upgrade, restart
 from squorum_tests.programs.function import Function, write_configuration
 from squorum_tests.programs.oidc_issuer import AUDIENCE, Issuer
 from squorum_tests.programs.resources import User
@@ -22,6 +21,9 @@ from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.topic import Topic
 from squorum_tests.sqs.web_identity import WebRole, trusting
+from squorum_tests.waiting import wait_for
+
+pytestmark = pytest.mark.released_binary
 
 RELEASE = newest_below(18)
 GITHUB = "token.actions.githubusercontent.com"
@@ -37,12 +39,6 @@ def old_node(make_node):
         return node
 
     return start
-
-
-def restart(node, program=None):
-    assert node.stop() == 0
-    node.program = program
-    node.start()
 
 
 def reported(node, code: str, severity: str = "warning") -> str:
@@ -149,9 +145,7 @@ def test_each_version_accepts_the_sessions_of_the_other(old_node):
     ]
 
 
-def test_only_an_owner_that_is_removed_after_the_upgrade_stops_its_mapping(
-    old_node, tmp_path, monkeypatch
-):
+def test_only_an_owner_that_is_removed_after_the_upgrade_stops_its_mapping(old_node, tmp_path):
     def mapped(name):
         key = new_user(iam, name, allow(["lambda:*", "sqs:*"]))
         queue = Queue(sqs, sqs.create_queue(QueueName=name)["QueueUrl"])
@@ -166,9 +160,7 @@ def test_only_an_owner_that_is_removed_after_the_upgrade_stops_its_mapping(
         new_user(iam, "before", allow("*"))
 
         restart(node)
-        monkeypatch.setenv("SQUORUM_DATA_DIR", str(node.data_dir))
-        finished = Cluster([node]).command(0, "upgrade", "finish")
-        assert finished.returncode == 0, finished.stderr
+        finish_upgrade(node)
         node.wait_for_log("bound mappings to their owners")
         delete_user(iam, "after")
         assert_stopped(node, after, "no longer exists")

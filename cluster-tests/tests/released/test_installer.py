@@ -115,6 +115,12 @@ def test_prefers_a_prebuilt_binary_that_runs(checkout):
     assert checkout.installed() == ["prebuilt", "built 2.0.0"]
 
 
+def test_no_build_installs_only_prebuilt_binaries(checkout):
+    checkout.provide("2.0.0", printing("prebuilt"))
+    assert "1.0.0 is neither cached" in checkout.install("--no-build")
+    assert (checkout.installed(), checkout.builds()) == (["prebuilt"], [])
+
+
 def test_concurrent_runs_build_once(checkout):
     for process in [checkout.spawn("1.0.0") for _ in range(4)]:
         output, _ = process.communicate()

@@ -1,11 +1,15 @@
 """Near misses that an older release stored, and scheduled publishes during an upgrade."""
 
-from squorum_tests.nodes.cluster import output_of
+import pytest
+
 from squorum_tests.nodes.released import newest_below
-from squorum_tests.programs.background import wait_for
+from squorum_tests.nodes.upgrading import finish_upgrade, restart
 from squorum_tests.sqs.controls import now_ms, tags_of
 from squorum_tests.sqs.queue import code_of, queue_on
 from squorum_tests.sqs.topic import Topic, sns_at, typed
+from squorum_tests.waiting import wait_for
+
+pytestmark = pytest.mark.released_binary
 
 SCHEDULED_PUBLICATIONS_LEVEL = 18
 RELEASE = newest_below(SCHEDULED_PUBLICATIONS_LEVEL)
@@ -23,9 +27,7 @@ def test_stored_near_misses_stay_usable_and_scheduling_waits_for_the_upgrade(mak
     queue.sqs.tag_queue(QueueUrl=queue.url, Tags=TAGS)
     attributes = typed(**{"squorum.deliver_at": "soon"})
     queue.send(MessageAttributes=attributes)
-    assert node.stop() == 0
-    node.program = None
-    node.start()
+    restart(node)
 
     queue.sqs.create_queue(QueueName="jobs", tags=TAGS)
     queue.sqs.tag_queue(QueueUrl=queue.url, Tags=TAGS)
@@ -36,6 +38,6 @@ def test_stored_near_misses_stay_usable_and_scheduling_waits_for_the_upgrade(mak
 
     later = typed(**{"squorum.deliver-at": now_ms() + 3_600_000})
     assert code_of(lambda: topic.publish(MessageAttributes=later)) == "InvalidParameter"
-    output_of(node, "upgrade", "finish")
+    finish_upgrade(node)
     wait_for(lambda: code_of(lambda: topic.publish(MessageAttributes=later)) is None)
     wait_for(lambda: queue.counters()[2] == 1)

@@ -6,14 +6,16 @@ import pytest
 from squorum_tests.backup.repository import Directory
 from squorum_tests.nodes import stored_placed as placed
 from squorum_tests.nodes.placement import read_placement
-from squorum_tests.nodes.released import FEATURE_LEVEL, RELEASES
+from squorum_tests.nodes.released import FEATURE_LEVEL, RELEASES, REQUIRED_LEVEL, ROLLING_RELEASES
 from squorum_tests.nodes.replicas import wait_until_equal
 from squorum_tests.nodes.stored_cluster import StoredCluster, stored_cluster
 from squorum_tests.programs.function import Function
 
-pytestmark = pytest.mark.parametrize(
-    "release", [it for it in RELEASES if "placed" in it.data_sets], ids=str
-)
+PLACED = [it for it in RELEASES if "placed" in it.data_sets]
+
+
+def each_of(releases):
+    return pytest.mark.parametrize("release", releases, ids=str)
 
 
 @pytest.fixture
@@ -24,7 +26,7 @@ def function():
 
 @pytest.fixture
 def stored(release, function, make_node, tmp_path):
-    """The build under test, running on the data set at the feature level of the release."""
+    """The build under test, running on the data set before the upgrade is finished."""
     arguments = placed.arguments(release.manifest("placed"), function)
     with stored_cluster(release, "placed", tmp_path / "stored", make_node, arguments) as cluster:
         yield cluster
@@ -37,12 +39,14 @@ def check_cluster(cluster: StoredCluster, feature_level: int) -> None:
     wait_until_equal(node)
 
 
-@pytest.mark.long("the rollback test covers this stage, except for reading the large messages")
+@pytest.mark.long("the short form finishes the upgrade first")
+@each_of(PLACED)
 def test_data_is_intact_before_the_upgrade_is_finished(stored, release, function):
     placed.check_everything(stored, function)
-    check_cluster(stored, release.feature_level)
+    check_cluster(stored, max(release.feature_level, REQUIRED_LEVEL))
 
 
+@each_of([pytest.param(PLACED[0], marks=pytest.mark.core), *PLACED[1:]])
 def test_data_is_intact_after_the_upgrade_is_finished(stored, function):
     stored.finish_upgrade()
     stored.restart()
@@ -51,6 +55,8 @@ def test_data_is_intact_after_the_upgrade_is_finished(stored, function):
 
 
 @pytest.mark.long("the short form rolls back three nodes")
+@pytest.mark.released_binary
+@each_of(ROLLING_RELEASES)
 def test_release_continues_after_a_rollback(stored, release, function):
     """This build has updated the mapping and delivered messages before the release starts."""
     placed.check_definitions(stored)
@@ -64,6 +70,8 @@ def test_release_continues_after_a_rollback(stored, release, function):
 
 
 @pytest.mark.long("restarts four nodes twice")
+@pytest.mark.released_binary
+@each_of(ROLLING_RELEASES)
 def test_mapping_that_the_release_enabled_keeps_running(stored, release, function):
     stored.restart(release.binary())
     placed.check_mapping(stored, function)
@@ -73,6 +81,7 @@ def test_mapping_that_the_release_enabled_keeps_running(stored, release, functio
     placed.check_mapping_runs(stored, function)
 
 
+@each_of(PLACED)
 def test_backup_is_verified_and_restored(release, function, make_node, tmp_path):
     manifest = release.manifest("placed")
     repository = Directory(release.unpack_backup(tmp_path / "stored"))

@@ -5,22 +5,24 @@ import re
 
 import pytest
 
-from squorum_tests.nodes.cluster import Cluster
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.released import RELEASES
+from squorum_tests.nodes.upgrading import restart
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow, document
 from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.waiting import wait_for
+
+pytestmark = pytest.mark.released_binary
 
 (RELEASE,) = (release for release in RELEASES if str(release) == "0.2.0")
 REJECTED = 20
 
 
 @pytest.mark.long("the first sweep starts up to 30 seconds after the upgrade")
-def test_only_unused_records_are_deleted_after_an_upgrade(make_node, monkeypatch):
+def test_only_unused_records_are_deleted_after_an_upgrade(make_node):
     node = make_node()
     node.found_closed()
     node.program = RELEASE.binary()
@@ -36,18 +38,13 @@ def test_only_unused_records_are_deleted_after_an_upgrade(make_node, monkeypatch
     for name in (f"q{number}" for number in range(REJECTED)):
         assert code_of(lambda name=name: sqs.create_queue(QueueName=name, Attributes=invalid))
 
-    assert node.stop() == 0
-    node.program = None
-    node.start()
-    monkeypatch.setenv("SQUORUM_DATA_DIR", str(node.data_dir))
-    finished = Cluster([node]).command(0, "upgrade", "finish")
-    assert finished.returncode == 0, finished.stderr
+    restart(node)
 
     def deleted():
         counts = re.findall(r"deleted unused policy principal .* count=(\d+)", node.log_tail(1000))
-        return sum(map(int, counts)) == REJECTED + 1 or None
+        return sum(map(int, counts))
 
-    settled(deleted, "the unused records were not deleted", seconds=90)
+    wait_for(lambda: deleted() == REJECTED + 1)
 
     def send_as(key):
         return code_of(Queue(client.of_service("sqs", node.endpoint, key), url).send)

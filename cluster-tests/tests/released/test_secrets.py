@@ -8,10 +8,10 @@ import pytest
 from squorum_tests.backup.contents import connect
 from squorum_tests.backup.repository import Repository
 from squorum_tests.nodes import keys
-from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.commands import environment_of_user
 from squorum_tests.nodes.node import Node
 from squorum_tests.nodes.released import RELEASES
+from squorum_tests.nodes.upgrading import finish_upgrade, restart
 from squorum_tests.programs.web_endpoint import WebEndpoint
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
 from squorum_tests.sqs.client import ACCOUNT
@@ -20,14 +20,10 @@ from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.topic import Topic
 from squorum_tests.sqs.web_subscriber import WebSubscriber, subscribe, with_masked_path
 
+pytestmark = pytest.mark.released_binary
+
 (RELEASE,) = (release for release in RELEASES if str(release) == "0.4.0")
 SECRET = "no-line-has-this"
-
-
-def restart(node: Node, program=None) -> None:
-    assert node.stop() == 0
-    node.program = program
-    node.start()
 
 
 def add_backup_user(node: Node, name: str) -> AccessKey:
@@ -79,7 +75,7 @@ def test_a_backup_user_keeps_working_after_the_upgrade_step(start_cluster, tmp_p
     assert backups.verify()
 
 
-def test_a_path_becomes_a_secret_when_the_upgrade_is_finished(make_node, tmp_path, monkeypatch):
+def test_a_path_becomes_a_secret_when_the_upgrade_is_finished(make_node, tmp_path):
     def check(count: int) -> None:
         assert [subscribe(topic, it.url).arn for it in hooks] == [
             it.subscription.arn for it in hooks
@@ -109,8 +105,7 @@ def test_a_path_becomes_a_secret_when_the_upgrade_is_finished(make_node, tmp_pat
         restart(node, RELEASE.binary())
         check(2)
         restart(node)
-        monkeypatch.setenv("SQUORUM_DATA_DIR", str(node.data_dir))
-        assert Cluster([node]).command(0, "upgrade", "finish").returncode == 0
+        finish_upgrade(node)
         node.wait_for_log("upgraded stored mappings")
         check(3)
         Repository(tmp_path / "backup", tmp_path).create(node)

@@ -1,4 +1,4 @@
-"""Rolling upgrades and rollbacks between every release and the build under test.
+"""Rolling upgrades and rollbacks between the build under test and release 0.4.0 or later.
 
 They run under load while leaders are killed. Clients must see no error, no message may be lost, and
 the replicas must stay identical. A release may have the same feature level as the build under test;
@@ -16,27 +16,24 @@ import pytest
 
 from squorum_tests.machines.machine import Stalls
 from squorum_tests.nodes import keys
-from squorum_tests.nodes.cluster import READY_DEADLINE_SECONDS, Cluster
+from squorum_tests.nodes.cluster import READY_DEADLINE_SECONDS, Cluster, peers_on_loopback
 from squorum_tests.nodes.digest_watch import DigestWatch
-from squorum_tests.nodes.leaders import settled, wait_for_leader
-from squorum_tests.nodes.released import (
-    FEATURE_LEVEL,
-    RELEASES,
-    SCHEDULES_LEVEL,
-    TOPICS_LEVEL,
-    Release,
-)
+from squorum_tests.nodes.leaders import wait_for_leader
+from squorum_tests.nodes.node import Place, free_port
+from squorum_tests.nodes.placement import read_placement
+from squorum_tests.nodes.released import FEATURE_LEVEL, RELEASES, ROLLING_RELEASES, Release
 from squorum_tests.nodes.replicas import wait_until_equal, wait_until_voters
 from squorum_tests.nodes.securing import root_keys, secure
+from squorum_tests.nodes.stored_interrupted import check_all_messages, create_queues, work
+from squorum_tests.nodes.upgrading import finish_upgrade, restart
 from squorum_tests.reports.figures import Figures
 from squorum_tests.size import seed, size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ANY
 from squorum_tests.sqs.client import ACCOUNT
-from squorum_tests.sqs.queue import code_of, queue_on
-from squorum_tests.sqs.schedule import FUTURE, Group, fails, scheduler_at, take_one
-from squorum_tests.sqs.topic import Topic, queue_arn, sns_at
+from squorum_tests.sqs.queue import code_of
 from squorum_tests.variants import long_variant
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.continuity import Period
 from squorum_tests.workloads.profile import Profile
 from squorum_tests.workloads.scenarios import (
@@ -47,7 +44,7 @@ from squorum_tests.workloads.scenarios import (
 )
 from squorum_tests.workloads.workload import Workload, running
 
-pytestmark = pytest.mark.timeout(1800)
+pytestmark = [pytest.mark.released_binary, pytest.mark.timeout(1800)]
 
 KILLS = size(1, 6)
 # How long the long form keeps both versions running together.
@@ -58,23 +55,31 @@ COMPARED_MIN = 10
 THIS_BUILD = None
 
 
-def each_release(*in_short_form: Release):
-    releases = [it if it in in_short_form else long_variant(it) for it in RELEASES]
-    return pytest.mark.parametrize("release", releases, ids=str)
+def each_of(releases: list[Release]):
+    """The short form runs only the newest release."""
+    cases = [*map(long_variant, releases[:-1]), releases[-1]]
+    return pytest.mark.parametrize("release", cases, ids=str)
 
 
 @pytest.fixture
-def cluster(make_cluster, release):
-    """A running cluster of the release, whose nodes have a raised scheduling priority.
+def start_release(make_node, release):
+    """Starts a cluster of the release, whose nodes have one port on different loopback addresses.
 
     Other tests may saturate the CPUs. At normal priority, leaders then lose their 200 ms leases so
-    often that clients see long pauses.
+    often that clients see long pauses, so the nodes get a raised priority where that is permitted.
     """
-    cluster = make_cluster(program=release.binary())
-    for node in cluster.nodes:
-        node.under = ("nice", "-n", "-10")
-    cluster.start()
-    return cluster
+
+    def start(count: int) -> Cluster:
+        port, nodes = free_port(), []
+        for index, peers in enumerate(peers_on_loopback(count) if count > 1 else [()]):
+            place = Place(f"127.0.0.{index + 1}", port, free_port())
+            nodes.append(make_node(arguments=peers, place=place, program=release.binary()))
+            nodes[-1].under = ("nice", "-n", "-10")
+        cluster = Cluster(nodes)
+        cluster.start()
+        return cluster
+
+    return start
 
 
 def profiles() -> list[Profile]:
@@ -120,10 +125,10 @@ def restart_with(cluster: Cluster, index: int, binary: Path | None) -> None:
         name = node.status()["this_node"]
         answer = cluster.command(upgraded[0], "node", "prepare-stop", name, "--wait")
         assert answer.returncode == 0, answer
-    assert node.stop() == 0
-    node.program = binary
-    node.start()
+    voters = read_placement(node).voters
+    restart(node, binary)
     cluster.wait_until_well()
+    assert read_placement(node).voters == voters
 
 
 def kill_leaders(cluster: Cluster, queue: str) -> None:
@@ -136,57 +141,34 @@ def kill_leader(cluster: Cluster, queue: str) -> None:
     leader = wait_for_leader(cluster, queue)
     killed = cluster.nodes[leader].status()["this_node"]
     cluster.kill(leader)
-
-    def successor() -> str | None:
-        current = cluster.partitions(queue, through=cluster.others(leader)[0])[0]["leader"]
-        return None if current == killed else current
-
-    settled(successor, f"no node took over {queue}")
+    other = cluster.others(leader)[0]
+    wait_for(lambda: cluster.partitions(queue, through=other)[0]["leader"] not in (None, killed))
     cluster.start_node(leader)
     cluster.wait_until_well()
 
 
-def finish_upgrade(cluster: Cluster) -> None:
-    result = cluster.command(0, "upgrade", "finish")
-    assert result.returncode == 0, result.stderr
-    assert f"uses feature level {FEATURE_LEVEL}" in result.stdout
-    for node in cluster.nodes:
-        settled(
-            lambda node=node: node.status()["feature_level"] == FEATURE_LEVEL or None,
-            f"{node.endpoint} did not reach feature level {FEATURE_LEVEL}",
-        )
+def finish_on_every_node(cluster: Cluster) -> None:
+    finish_upgrade(cluster.nodes[0])
+    wait_for(lambda: all(it.status()["feature_level"] == FEATURE_LEVEL for it in cluster.nodes))
 
 
 def check_mixed_cluster(cluster: Cluster, release: Release) -> None:
-    """While node 2 runs the release, the cluster offers exactly the features of the release."""
+    """While the last node runs the release, the cluster stays at the level of the release."""
     result = cluster.command(0, "upgrade", "finish")
     if release.feature_level < FEATURE_LEVEL:
-        older = cluster.nodes[2].status()["this_node"]
+        older = cluster.nodes[-1].status()["this_node"]
         assert result.returncode == 1
         assert f"node {older} runs an older version" in result.stderr
     else:
         assert result.returncode == 0, result.stderr
     assert cluster.nodes[0].status()["feature_level"] == release.feature_level
-    error = code_of(lambda: Topic(sns_at(cluster.endpoints[0]), "t"))
-    assert error == ("InvalidState" if release.feature_level < TOPICS_LEVEL else None)
-    check_schedules_are_unavailable(cluster, release)
 
 
-def check_schedules_are_unavailable(cluster: Cluster, release: Release) -> None:
-    if release.feature_level >= SCHEDULES_LEVEL:
-        return
-    api = scheduler_at(cluster.endpoints[0])
-    with fails(pattern="squorum upgrade finish"):
-        Group(api).create("early", queue_arn("reminders"), FUTURE)
-    with fails(pattern="squorum upgrade finish"):
-        Group(api, "early")
-
-
-def check_schedules_run(cluster: Cluster) -> None:
-    reminders = queue_on(cluster.nodes[0], "reminders")
-    for number, endpoint in enumerate(cluster.endpoints):
-        Group(scheduler_at(endpoint), f"group-{number}").create("s", reminders.arn, Input=endpoint)
-        assert take_one(reminders)["Body"] == endpoint
+def check_factor(cluster: Cluster) -> None:
+    """Every node votes in every group, and the factor is the lowest that allows this."""
+    wait_until_voters(cluster.nodes[0], {node.status()["this_node"] for node in cluster.nodes})
+    factors = {node.status()["placement"]["replication_factor"] for node in cluster.nodes}
+    assert factors == {3 if len(cluster.nodes) <= 3 else 5}
 
 
 def check_late_rollback(cluster: Cluster, release: Release) -> None:
@@ -209,9 +191,10 @@ def check_late_rollback(cluster: Cluster, release: Release) -> None:
 
 
 @pytest.mark.documented("squorum upgrade finish")
-@each_release(RELEASES[0])
-def test_rolling_upgrade(cluster, figures, tmp_path):
+@each_of(ROLLING_RELEASES)
+def test_rolling_upgrade(start_release, figures, tmp_path):
     """Also enables encryption at rest, TLS between nodes and authentication."""
+    cluster = start_release(3)
     with under_load(cluster, figures) as workloads:
         queue = workloads[0].profile.queue_name
         for index, node in enumerate(cluster.nodes):
@@ -221,7 +204,7 @@ def test_rolling_upgrade(cluster, figures, tmp_path):
             if index == 1:
                 kill_leaders(cluster, queue)
                 time.sleep(MIXED_SECONDS)
-        finish_upgrade(cluster)
+        finish_on_every_node(cluster)
         keys.wait_until_sealed(cluster.nodes[0], "one")
         keys.wait_until_plain_connections_end(cluster)
         root = root_keys(secure(cluster, "--prepare"))[ACCOUNT]
@@ -234,38 +217,54 @@ def test_rolling_upgrade(cluster, figures, tmp_path):
         assert found["QueueUrl"].endswith(queue)
 
 
-@each_release(RELEASES[-1])
-def test_rollback_before_finish(cluster, release, figures):
+@pytest.mark.parametrize("count", [3, long_variant(4), long_variant(5)])
+@each_of(ROLLING_RELEASES)
+def test_rollback_before_finish(start_release, release, count, figures):
     """Every node goes back to the release after this build has written to its data directory.
 
     A second upgrade is then finished, which rules out a rollback to a lower feature level.
     """
+    cluster, (*first, last) = start_release(count), range(count)
     with under_load(cluster, figures) as workloads:
-        restart_with(cluster, 0, THIS_BUILD)
-        restart_with(cluster, 1, THIS_BUILD)
-        check_mixed_cluster(cluster, release)
-        restart_with(cluster, 2, THIS_BUILD)
-        wait_for_sends(workloads)
-
-        restart_with(cluster, 0, release.binary())
-        restart_with(cluster, 1, release.binary())
-        kill_leaders(cluster, workloads[0].profile.queue_name)
-        restart_with(cluster, 2, release.binary())
-        wait_for_sends(workloads)
-
-        for index in range(len(cluster.nodes)):
+        for index in first:
             restart_with(cluster, index, THIS_BUILD)
-        check_schedules_are_unavailable(cluster, release)
-        finish_upgrade(cluster)
-    check_schedules_run(cluster)
+        check_mixed_cluster(cluster, release)
+        restart_with(cluster, last, THIS_BUILD)
+        check_factor(cluster)
+        wait_for_sends(workloads)
+
+        for index in first:
+            restart_with(cluster, index, release.binary())
+        kill_leaders(cluster, workloads[0].profile.queue_name)
+        restart_with(cluster, last, release.binary())
+        check_factor(cluster)
+        wait_for_sends(workloads)
+
+        for index in range(count):
+            restart_with(cluster, index, THIS_BUILD)
+        finish_on_every_node(cluster)
     check_late_rollback(cluster, release)
 
 
-@each_release(RELEASES[0], RELEASES[-1])
-def test_new_cluster_admits_a_release_only_at_its_feature_level(make_cluster, release):
+@pytest.mark.parametrize("count", [long_variant(1), 2])
+@each_of(ROLLING_RELEASES)
+def test_rollback_of_a_cluster_that_cannot_spare_a_node(start_release, release, count):
+    cluster = start_release(count)
+    messages = create_queues(cluster.nodes[0])
+    for binary in (THIS_BUILD, release.binary(), THIS_BUILD):
+        for node in cluster.nodes:
+            restart(node, binary)
+            work(node, messages)
+            wait_until_equal(node)
+        check_factor(cluster)
+    finish_on_every_node(cluster)
+    check_all_messages(cluster.nodes[0], messages)
+
+
+@each_of(RELEASES)
+def test_new_cluster_admits_a_release_only_at_its_feature_level(start_cluster, release):
     """Tries the release on a member's data directory, then on an empty one."""
-    cluster = make_cluster()
-    cluster.start()
+    cluster = start_cluster(3)
     *survivors, lost = [node.status()["this_node"] for node in cluster.nodes]
     check_late_rollback(cluster, release)
     cluster.kill_and_wipe(2)
