@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
+import zstandard
 
 from squorum_tests.repository import ROOT
 from squorum_tests.size import LONG
@@ -64,8 +65,13 @@ class Release:
 
     def _extract(self, name: str, directory: Path) -> None:
         directory.mkdir(parents=True)
-        archive = self.directory / f"{name}.tar.zst"
-        subprocess.run(["tar", "--zstd", "--sparse", "-xf", archive, "-C", directory], check=True)
+        command = ["tar", "-xf", "-", "-C", str(directory)]
+        with (
+            (self.directory / f"{name}.tar.zst").open("rb") as archive,
+            subprocess.Popen(command, stdin=subprocess.PIPE) as tar,
+        ):
+            zstandard.ZstdDecompressor().copy_stream(archive, tar.stdin)
+        assert tar.returncode == 0, f"cannot unpack {archive.name}"
 
 
 @functools.cache
