@@ -62,7 +62,6 @@ def between_variants(results: Results) -> Iterator[Ratio]:
         ("crowded / fresh nodes", "squorum-crowded", "squorum"),
         ("authenticated / default", "squorum-closed", "squorum"),
         ("encrypted / default", "squorum-encrypted", "squorum"),
-        ("replication factor 3 / default", "squorum-placed", "squorum"),
         ("Squorum / baseline", "squorum", "squorum-baseline"),
         ("Squorum / NATS, retaining all", "squorum", "nats-limits"),
     ):

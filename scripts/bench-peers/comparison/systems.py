@@ -55,12 +55,6 @@ SYSTEMS = {
             workloads=PIPELINES,
         ),
         System(
-            "squorum-placed",
-            "Squorum, replication factor 3",
-            ("env", "SQUORUM_REPLICATION_FACTOR=3", *WITH_NODES),
-            shows_leaders=True,
-        ),
-        System(
             "squorum-baseline",
             "Squorum, baseline",
             ("env", f"SQUORUM_BINARY={BASELINE}", *WITH_NODES),
