@@ -13,12 +13,12 @@ from dataclasses import dataclass
 from botocore.exceptions import BotoCoreError, ClientError
 
 from squorum_tests.backup.contents import connect, new_queue
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.node import Node
 from squorum_tests.sqs import client, redrive
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.topic import RAW, Topic
+from squorum_tests.waiting import wait_for
 
 STAGES = ("stage-0", "stage-1", "stage-2")
 COPIES = ("copy-0", "copy-1", "copy-2")
@@ -93,10 +93,9 @@ class Load:
     def wait_for_rounds(self, count: int) -> None:
         """Waits until every client has completed this many more rounds."""
         goals = {step.__name__: self._rounds[step.__name__] + count for step in self._steps}
-        settled(
-            lambda: all(self._rounds[name] >= goal for name, goal in goals.items()) or None,
-            "the clients made no progress",
-            PROGRESS_SECONDS_MAX,
+        wait_for(
+            lambda: all(self._rounds[name] >= goal for name, goal in goals.items()),
+            seconds=PROGRESS_SECONDS_MAX,
         )
 
     def _repeat(self, step: Callable[[], None]) -> None:

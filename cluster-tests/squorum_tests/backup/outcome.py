@@ -6,10 +6,10 @@ from dataclasses import dataclass
 
 from squorum_tests.backup.contents import connect, queue_of
 from squorum_tests.backup.load import COPIES, ENTRY_GROUPS, JOBS, QUEUES, Call, Load
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.node import Node
 from squorum_tests.sqs.bulk import delete_all
 from squorum_tests.sqs.topic import queue_arn
+from squorum_tests.waiting import wait_for
 
 QUIET_SECONDS = 1.0
 PATIENCE_SECONDS = 30.0
@@ -114,6 +114,6 @@ def check_move_task_continues(node: Node) -> None:
 
     assert task()["Status"] == "RUNNING"
     before = rescued.counters()[0]
-    settled(lambda: rescued.counters()[0] > before or None, "the move task does not continue")
+    wait_for(lambda: rescued.counters()[0] > before)
     sqs.cancel_message_move_task(TaskHandle=task()["TaskHandle"])
-    settled(lambda: task()["Status"] == "CANCELLED" or None, "the move task was not cancelled")
+    wait_for(lambda: task()["Status"] == "CANCELLED")

@@ -10,10 +10,10 @@ from typing import Any
 
 from botocore.exceptions import BotoCoreError, ClientError
 
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.node import free_port
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import AccessKey
+from squorum_tests.waiting import wait_for
 
 PROGRAM = Path.home() / ".cache/squorum/seaweedfs/bin/weed"
 # The manual shows this key and this bucket.
@@ -47,17 +47,16 @@ def running(directory: Path) -> Iterator[Any]:
         process = subprocess.Popen(command, cwd=directory, env=environment, stdout=log, stderr=log)
     s3 = client.of_service("s3", f"http://127.0.0.1:{ports['s3.port']}", KEY)
 
-    def accepts_writes() -> bool | None:
+    def write() -> dict:
         assert process.poll() is None, log_path.read_text()[-3000:]
-        with contextlib.suppress(BotoCoreError, ClientError):
-            if not s3.list_buckets()["Buckets"]:
-                s3.create_bucket(Bucket=BUCKET)
-            s3.put_object(Bucket=BUCKET, Key="unrelated", Body=bytes(100_000))
-            return True
-        return None
+        if not s3.list_buckets()["Buckets"]:
+            s3.create_bucket(Bucket=BUCKET)
+        return s3.put_object(Bucket=BUCKET, Key="unrelated", Body=bytes(100_000))
 
     try:
-        settled(accepts_writes, f"SeaweedFS did not start; see {log_path}", START_SECONDS_MAX)
+        wait_for(
+            write, "SeaweedFS", seconds=START_SECONDS_MAX, ignoring=(BotoCoreError, ClientError)
+        )
         assert listening_addresses(process.pid) == {LOOPBACK}
         yield s3
     finally:

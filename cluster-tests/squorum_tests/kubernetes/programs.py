@@ -3,11 +3,11 @@
 import os
 import shutil
 import subprocess
-import time
 from collections.abc import Callable
 from pathlib import Path
 
 from squorum_tests.machines import network
+from squorum_tests.waiting import wait_for
 
 INSTALLED = Path.home() / ".cache/squorum/kubernetes"
 CLUSTER_PROGRAMS = ("helm", "kubectl", "kubelet", "etcd", "coredns", "containerd")
@@ -58,12 +58,4 @@ def run(directory: Path, *command: str | os.PathLike, text: str = "") -> str:
 
 def eventually(check: Callable, what: str, seconds: float = 300):
     """Returns the first true result of `check`. A failed command counts as a false result."""
-    deadline = time.monotonic() + seconds
-    while True:
-        try:
-            if result := check():
-                return result
-        except CommandError as error:
-            result = error
-        assert time.monotonic() < deadline, f"timed out waiting for {what}: {result}"
-        time.sleep(1)
+    return wait_for(check, what, seconds=seconds, interval=1, ignoring=CommandError)

@@ -9,20 +9,19 @@ import json
 import os
 import shutil
 import subprocess
-import time
 from collections.abc import Iterator
 from pathlib import Path
 
 from squorum_tests.machines.network import Network
 from squorum_tests.nodes.node import (
-    ADMIN_DEADLINE_SECONDS,
     Node,
-    NodeFailed,
     Place,
     binary,
     free_port,
 )
+from squorum_tests.nodes.placement import Placement, read_placement
 from squorum_tests.size import size
+from squorum_tests.waiting import wait_for
 
 PORT, ADMIN_PORT, CLUSTER_PORT = 9324, 9325, 9326
 NODES = 3
@@ -46,6 +45,10 @@ class Cluster:
     @property
     def places(self) -> list[Place]:
         return [node.place for node in self.nodes]
+
+    @property
+    def running_nodes(self) -> list[Node]:
+        return [node for node in self.nodes if node.is_running()]
 
     def start(self) -> float:
         """Starts all nodes together; returns the seconds until every one is ready."""
@@ -78,17 +81,23 @@ class Cluster:
         """Starts a node that has nothing on disk; returns the id under which it waits, as another node
         knows it, to be taken in."""
         self.nodes[index].spawn()
-        deadline = time.monotonic() + READY_DEADLINE_SECONDS
-        while not (waiting := self.nodes[through].status()["waiting"]):
-            assert time.monotonic() < deadline, self.nodes[index].log_tail()
-            time.sleep(POLL_SECONDS)
-        return waiting[0]["id"]
+        return wait_for(lambda: self.nodes[through].status()["waiting"])[0]["id"]
 
     def command(self, through: int, *arguments: str) -> subprocess.CompletedProcess:
         """Runs a command of the binary, given to a node by its admin port."""
         with self.running_command(through, *arguments) as process:
             output, errors = process.communicate(timeout=COMMAND_DEADLINE_SECONDS)
         return subprocess.CompletedProcess(process.args, process.returncode, output, errors)
+
+    def run(self, *arguments: str) -> str:
+        """Runs a command that must succeed through a running member, and returns its output."""
+        return output_of(self.running_nodes[0], *arguments)
+
+    def fail(self, *arguments: str) -> str:
+        """Runs a command that must fail through a running member, and returns its error."""
+        done = self.command(self.nodes.index(self.running_nodes[0]), *arguments)
+        assert done.returncode == 1, done.stdout + done.stderr
+        return done.stderr
 
     @contextlib.contextmanager
     def running_command(self, through: int, *arguments: str):
@@ -141,27 +150,29 @@ class Cluster:
 
     def partitions(self, queue: str, through: int = 0) -> list[dict]:
         """Partition, shard and leader, as node `through` knows them."""
-        path = f"/status/queue?name={queue}"
-        status, text = self.nodes[through].admin_get(path, ADMIN_DEADLINE_SECONDS)
-        assert status == 200, f"/status/queue: {status} {text}"
-        return json.loads(text)["partitions"]
+        return self.nodes[through].admin_json(f"/status/queue?name={queue}")["partitions"]
+
+    def placement(self) -> Placement:
+        return read_placement(self.running_nodes[0])
+
+    def rebalancing(self) -> dict:
+        """Returns the moves that are in progress, planned and blocked."""
+        return self.running_nodes[0].admin_json("/rebalance")
 
     def is_balanced(self) -> bool:
         """In a new cluster, and after a start, leaderships still go to where they belong."""
-        leads = [node["leads"] for node in self.nodes[0].status()["nodes"]]
+        leads = [node["leader_count"] for node in self.nodes[0].status()["nodes"]]
         return max(leads) - min(leads) <= 1
 
-    def wait_until_well(self, deadline_seconds: float = READY_DEADLINE_SECONDS) -> float:
-        """Until every node says that all is well; returns the seconds that took."""
-        began = time.monotonic()
-        while time.monotonic() - began < deadline_seconds:
-            verdicts = [verdict_of(node) for node in self.nodes]
-            if set(verdicts) == {"well"}:
-                return time.monotonic() - began
-            time.sleep(POLL_SECONDS)
-        findings = sorted({finding for node in self.nodes for finding in describe_findings(node)})
-        summary = f"the cluster is not healthy after {deadline_seconds} s: {verdicts}"
-        raise NodeFailed("\n".join([summary, *findings]))
+    def wait_until_well(self, deadline_seconds: float = READY_DEADLINE_SECONDS) -> None:
+        """Waits until every node reports that the cluster is healthy."""
+        wait_for(
+            lambda: [problem for node in self.nodes for problem in problems_of(node)],
+            "a healthy cluster",
+            until=lambda problems: not problems,
+            seconds=deadline_seconds,
+            interval=POLL_SECONDS,
+        )
 
     @property
     def links(self) -> Network:
@@ -187,16 +198,20 @@ def output_of(node: Node, *arguments: str) -> str:
     return done.stdout
 
 
-def verdict_of(node: Node) -> str:
+def health_of(node: Node) -> str:
     status, text = node.admin_get("/status")
-    return json.loads(text)["verdict"] if status == 200 else "no answer"
+    return json.loads(text)["health"] if status == 200 else "no answer"
 
 
-def describe_findings(node: Node) -> list[str]:
-    """Returns one line for each problem that the node reports."""
+def problems_of(node: Node) -> list[str]:
+    """Returns the node's health and its findings, or nothing if it is healthy."""
     status, text = node.admin_get("/status")
-    findings = json.loads(text)["findings"] if status == 200 else []
-    return [f"{finding['what']}: {finding['why']}" for finding in findings]
+    if status != 200:
+        return ["no answer"]
+    report = json.loads(text)
+    if report["health"] == "healthy":
+        return []
+    return [report["health"], *(f"{it['what']}: {it['why']}" for it in report["findings"])]
 
 
 def in_namespaces(

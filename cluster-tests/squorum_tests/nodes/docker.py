@@ -10,6 +10,7 @@ from pathlib import Path
 from squorum_tests.nodes.cluster import ADMIN_PORT, PORT
 from squorum_tests.nodes.node import START_DEADLINE_SECONDS, Node, NodeFailed, Place
 from squorum_tests.repository import ROOT
+from squorum_tests.waiting import wait_for
 
 SCRIPTS = ROOT / "scripts"
 # Of everything that tests make; the process id that follows tells whose it is.
@@ -62,14 +63,11 @@ def healthy_status(container: str) -> str:
 
     It fails while a shard has no leader, which happens briefly when a new cluster balances them.
     """
-    deadline = time.monotonic() + START_DEADLINE_SECONDS
-    while True:
-        try:
-            return run("docker", "exec", container, "squorum", "status")
-        except NodeFailed:
-            if time.monotonic() > deadline:
-                raise
-            time.sleep(0.5)
+    return wait_for(
+        lambda: run("docker", "exec", container, "squorum", "status"),
+        interval=0.5,
+        ignoring=NodeFailed,
+    )
 
 
 class Container(Node):

@@ -4,14 +4,13 @@ import base64
 import json
 import os
 import subprocess
-import time
 from pathlib import Path
 
 from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.commands import run_as_user
-from squorum_tests.nodes.node import ADMIN_DEADLINE_SECONDS, Node, binary
+from squorum_tests.nodes.node import Node, binary
+from squorum_tests.waiting import wait_for
 
-DEADLINE_SECONDS = 30.0
 SIGNING_KEYS = ("session", "receipt-handle", "sns")
 
 
@@ -45,22 +44,12 @@ def use_cluster_certificate(node: Node, directory: Path, name: str) -> None:
 
 
 def wait_until_plain_connections_end(cluster: Cluster) -> None:
-    deadline = time.monotonic() + 2 * DEADLINE_SECONDS
-    # Released binaries log the second text.
-    texts = (
-        "TLS is now required for all connections between nodes",
-        "nodes speak only TLS to each other",
-    )
     for node in cluster.nodes:
-        while not any(text in node.log_path.read_text() for text in texts):
-            assert time.monotonic() < deadline, node.log_tail()
-            time.sleep(0.1)
+        node.wait_for_log("TLS is now required for all connections between nodes")
 
 
 def keys(node: Node) -> dict:
-    status, text = node.admin_get("/keys", ADMIN_DEADLINE_SECONDS)
-    assert status == 200, f"/keys: {status} {text}"
-    return json.loads(text)
+    return node.admin_json("/keys")
 
 
 def run_keys(node: Node, *arguments: str) -> subprocess.CompletedProcess:
@@ -81,16 +70,13 @@ def rotate(node: Node, *arguments: str) -> list[dict]:
 def wait_until_sealed(node: Node, id: str) -> None:
     """Until this master key seals everything new and all secrets, and every node can
     open it."""
-    deadline = time.monotonic() + DEADLINE_SECONDS
-    while not is_sealed_by(keys(node), id):
-        assert time.monotonic() < deadline, keys(node)
-        time.sleep(0.1)
+    wait_for(lambda: is_sealed_by(keys(node), id))
 
 
 def is_sealed_by(shown: dict, id: str) -> bool:
     names = [shown["master_key"], *(secrets["master_key"] for secrets in shown["secrets"])]
     is_sealed = all(name is not None and name.startswith(f"{id}/") for name in names)
-    return is_sealed and all(node["can_open"] for node in shown["nodes"])
+    return is_sealed and all(node["can_decrypt"] for node in shown["nodes"])
 
 
 def files_with(directory: Path, marker: bytes) -> list[str]:

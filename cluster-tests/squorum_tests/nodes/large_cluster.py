@@ -3,16 +3,14 @@
 Nodes keep their index for the whole test, so `nodes` also contains those that have left or died.
 """
 
-import json
-import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from squorum_tests.machines.network import Network
 from squorum_tests.nodes.cluster import ADMIN_PORT, CLUSTER_PORT, PORT, Cluster
-from squorum_tests.nodes.leaders import settled
-from squorum_tests.nodes.node import ADMIN_DEADLINE_SECONDS, Node, NodeFailed, Place, free_port
-from squorum_tests.nodes.placement import Placement, read_placement
+from squorum_tests.nodes.node import Node, Place, free_port
+from squorum_tests.nodes.placement import Placement
+from squorum_tests.waiting import wait_for
 
 SETTLE_DEADLINE_SECONDS = 240.0
 SETTLE_POLL_SECONDS = 0.25
@@ -25,7 +23,7 @@ class LargeCluster(Cluster):
 
     The nodes run on the loopback interface, unless `network` has a machine for each node that the
     test will ever create. Node N is in zone N modulo the number of `zones`. Every new node is passed
-    to `on_node` before it starts.
+    to `on_node` before it starts. If `replication_factor` is None, the nodes choose the factor.
     """
 
     def __init__(
@@ -71,12 +69,6 @@ class LargeCluster(Cluster):
     def zone_of(self, index: int) -> str | None:
         return self.zones[index % len(self.zones)] if self.zones else None
 
-    def run(self, *arguments: str) -> str:
-        """Runs a command that must succeed through a running member, and returns its output."""
-        result = self.command(self.running[0], *arguments)
-        assert result.returncode == 0, f"{' '.join(arguments)}: {result.stdout}{result.stderr}"
-        return result.stdout
-
     def peer_arguments(self, index: int) -> tuple[str, ...]:
         """Returns the arguments that a node needs to find the others. Every release has them."""
         address = self._peer_address(index)
@@ -117,7 +109,7 @@ class LargeCluster(Cluster):
             found = {index: ids.get(self._addresses[index]) for index in indexes}
             return None if None in found.values() else found
 
-        self._ids |= settled(waiting_ids, "the new nodes are not waiting", SETTLE_DEADLINE_SECONDS)
+        self._ids |= wait_for(waiting_ids, seconds=SETTLE_DEADLINE_SECONDS)
         return indexes
 
     def add(self, *indexes: int) -> None:
@@ -145,18 +137,8 @@ class LargeCluster(Cluster):
             self.members.remove(index)
             self.run("node", command, self.id_of(index))
 
-    def wait_until_well(self, deadline_seconds: float = SETTLE_DEADLINE_SECONDS) -> float:
-        members = Cluster([self.nodes[index] for index in self.members])
-        return members.wait_until_well(deadline_seconds)
-
-    def placement(self) -> Placement:
-        return read_placement(self.running_nodes[0])
-
-    def rebalancing(self) -> dict:
-        """Returns the moves that are in progress, planned and blocked."""
-        status, text = self.running_nodes[0].admin_get("/rebalance", ADMIN_DEADLINE_SECONDS)
-        assert status == 200, f"/rebalance: {status} {text}"
-        return json.loads(text)
+    def wait_until_well(self, deadline_seconds: float = SETTLE_DEADLINE_SECONDS) -> None:
+        Cluster([self.nodes[index] for index in self.members]).wait_until_well(deadline_seconds)
 
     def shards_of(self, queue: str) -> list[int]:
         """Returns the shard of each partition of a queue."""
@@ -175,12 +157,12 @@ class LargeCluster(Cluster):
 
     def wait_until_settled(self, deadline_seconds: float = SETTLE_DEADLINE_SECONDS) -> Placement:
         """Waits until all shards exist and no replica has to move."""
-        deadline = time.monotonic() + deadline_seconds
-        while (reason := self._why_not_settled()) is not None:
-            if time.monotonic() > deadline:
-                status = self.command(self.running[0], "status").stdout
-                raise NodeFailed(f"not settled after {deadline_seconds} s: {reason}\n{status}")
-            time.sleep(SETTLE_POLL_SECONDS)
+        wait_for(
+            self._why_not_settled,
+            until=lambda reason: reason is None,
+            seconds=deadline_seconds,
+            interval=SETTLE_POLL_SECONDS,
+        )
         return self.placement()
 
     def wait_until_leaders_are_even(self) -> Placement:
@@ -194,14 +176,14 @@ class LargeCluster(Cluster):
             return placement if is_even else None
 
         self.wait_until_settled()
-        return settled(even, "the leaders are not spread evenly", SETTLE_DEADLINE_SECONDS)
+        return wait_for(even, "evenly spread leaders", seconds=SETTLE_DEADLINE_SECONDS)
 
     def _why_not_settled(self) -> str | None:
-        if self.replication_factor is not None and not (plan := self.rebalancing())["is_balanced"]:
+        if not (plan := self.rebalancing())["is_balanced"]:
             return f"rebalancing is not finished: {plan}"
         placement = self.placement()
         members = {self.id_of(index) for index in self.members}
-        factor = min(self.replication_factor or len(members), len(members))
+        factor = min(plan["replication_factor"], len(members))
         for number, shard in enumerate(placement.shards):
             if len(shard.voters & members) != factor or shard.learners:
                 return f"shard {number} is {shard}"

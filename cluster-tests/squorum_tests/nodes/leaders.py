@@ -5,6 +5,7 @@ from collections.abc import Callable
 from typing import TypeVar
 
 from squorum_tests.nodes.cluster import Cluster
+from squorum_tests.waiting import wait_for
 
 DEADLINE_SECONDS = 30.0
 POLL_SECONDS = 0.1
@@ -13,26 +14,21 @@ Found = TypeVar("Found")
 
 def wait_for_leader(cluster: Cluster, queue: str, through: int = 0) -> int:
     """Of the queue's first partition, once there is one."""
-    return settled(lambda: cluster.leader_of(queue, through), f"nobody leads {queue}")
+    return wait_for(lambda: cluster.leader_of(queue, through), until=lambda it: it is not None)
 
 
 def wait_for_leaders(cluster: Cluster, queue: str, through: int = 0) -> list[int]:
     """Of all partitions of the queue, once each has one."""
 
-    def leaders() -> list[int] | None:
-        found = [partition["leader"] for partition in cluster.partitions(queue, through)]
-        return None if None in found else [cluster.index_of(leader) for leader in found]
-
-    return settled(leaders, f"nobody leads some of {queue}")
+    partitions = wait_for(
+        lambda: cluster.partitions(queue, through),
+        until=lambda found: all(it["leader"] for it in found),
+    )
+    return [cluster.index_of(partition["leader"]) for partition in partitions]
 
 
 def wait_for_meta_leader(cluster: Cluster) -> int:
-    def leader() -> int | None:
-        groups = cluster.nodes[0].status()["groups"]
-        (found,) = [group["leader"] for group in groups if group["name"] == "meta"]
-        return None if found is None else cluster.index_of(found)
-
-    return settled(leader, "nobody leads meta")
+    return cluster.index_of(wait_for(lambda: cluster.placement().meta.leader))
 
 
 def settled(

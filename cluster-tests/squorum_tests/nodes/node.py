@@ -18,6 +18,7 @@ from pathlib import Path
 from squorum_tests.machines.machine import DiskWaits, scheduled_seconds, synced_writes_seconds
 from squorum_tests.size import LONG, size
 from squorum_tests.sqs import access_keys, encryption
+from squorum_tests.waiting import wait_for
 
 # Only the long tier measures times precisely. In the short form, polling competes with other tests.
 READY_POLL_SECONDS = size(0.04, 0.005)
@@ -194,9 +195,7 @@ class Node:
     def start_without_master_key(self) -> None:
         """Starts a node that lacks the cluster's master key, and waits until it reports that."""
         self.spawn()
-        while "lacks the master key" not in self.admin_get("/health/ready")[1]:
-            assert time.monotonic() - self._spawned < START_DEADLINE_SECONDS, self.log_tail()
-            time.sleep(READY_POLL_SECONDS)
+        wait_for(lambda: "lacks the master key" in self.readiness())
         assert not self.is_ready()
 
     def wait_until_ready(self, deadline_seconds: float = START_DEADLINE_SECONDS) -> float:
@@ -265,11 +264,19 @@ class Node:
         token = self.data_dir / "owner-token"
         return {"X-Squorum-Owner": token.read_text().strip()} if token.exists() else {}
 
+    def admin_json(self, path: str) -> dict:
+        """Returns the body of a GET on the admin port that must succeed."""
+        status, text = self.admin_get(path, ADMIN_DEADLINE_SECONDS)
+        assert status == 200, f"{path}: {status} {text}"
+        return json.loads(text)
+
     def status(self) -> dict:
         """What the node knows of its cluster."""
-        status, text = self.admin_get("/status", ADMIN_DEADLINE_SECONDS)
-        assert status == 200, f"/status: {status} {text}"
-        return json.loads(text)
+        return self.admin_json("/status")
+
+    def readiness(self) -> str:
+        """Returns the response to the readiness check, which says why the node is not ready."""
+        return self.admin_get("/health/ready")[1]
 
     def metric(self, name: str, **labels: str) -> float:
         """The sum over all series of this name that have these labels, of which there may be none; a
@@ -346,13 +353,11 @@ class Node:
 
         A separate thread writes the log, so a line can appear after the response that caused it.
         """
-        deadline = time.monotonic() + deadline_seconds
-        while True:
-            log = self.log_tail(sys.maxsize)
-            if lines := [line for line in log.splitlines() if text in line]:
-                return lines
-            assert time.monotonic() < deadline, f"{text!r} was not logged:\n{self.log_tail()}"
-            time.sleep(0.05)
+        return wait_for(
+            lambda: [line for line in self.log_tail(sys.maxsize).splitlines() if text in line],
+            f"{text!r} in the log",
+            seconds=deadline_seconds,
+        )
 
     def unexpected_errors(self) -> list[str]:
         """ERROR lines and panics since the last call, without those of `expected_errors`."""

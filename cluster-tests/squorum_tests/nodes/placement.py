@@ -44,7 +44,7 @@ def read_placement(node: Node) -> Placement:
 
 def _group(status: dict) -> Group:
     return Group(
-        frozenset(replica["node"] for replica in status["replicas"] if replica["votes"]),
-        frozenset(replica["node"] for replica in status["replicas"] if not replica["votes"]),
+        frozenset(replica["node"] for replica in status["replicas"] if replica["is_voter"]),
+        frozenset(replica["node"] for replica in status["replicas"] if not replica["is_voter"]),
         status["leader"],
     )

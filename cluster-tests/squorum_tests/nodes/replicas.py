@@ -1,8 +1,7 @@
 """What the replicas of a cluster's groups say of themselves, as one node knows it."""
 
-import time
+from squorum_tests.waiting import wait_for
 
-EQUAL_DEADLINE_SECONDS = 60.0
 MEMBERS_DEADLINE_SECONDS = 300.0
 
 
@@ -16,28 +15,20 @@ def digests(node) -> dict[str, set]:
 
 def wait_until_equal(node) -> dict[str, set]:
     """Until all replicas of every group show the same state after the same entry."""
-    deadline = time.monotonic() + EQUAL_DEADLINE_SECONDS
-    while True:
-        found = digests(node)
-        if all(len(group) == 1 for group in found.values()):
-            return found
-        assert time.monotonic() < deadline, f"replicas differ: {found}"
-        time.sleep(0.2)
-
-
-def voters(node) -> list[set[str]]:
-    """Of each group the ids of its voters."""
-    groups = node.status()["groups"]
-    return [{r["node"] for r in group["replicas"] if r["votes"]} for group in groups]
+    return wait_for(lambda: digests(node), until=lambda it: {*map(len, it.values())} == {1})
 
 
 def wait_until_voters(node, ids: set[str]) -> None:
     """Until these nodes, and no others, are members and the voters of every group."""
-    deadline = time.monotonic() + MEMBERS_DEADLINE_SECONDS
-    while True:
-        members = {member["id"] for member in node.status()["nodes"]}
-        found = voters(node)
-        if members == ids and found and all(group == ids for group in found):
-            return
-        assert time.monotonic() < deadline, f"members {members}, voters {found}, not {ids}"
-        time.sleep(0.2)
+
+    def members_and_voters() -> set[frozenset[str]]:
+        status = node.status()
+        assert status["groups"], "the node is starting"
+        groups = ([it["node"] for it in g["replicas"] if it["is_voter"]] for g in status["groups"])
+        return {frozenset(it["id"] for it in status["nodes"]), *map(frozenset, groups)}
+
+    wait_for(
+        lambda: members_and_voters() == {frozenset(ids)},
+        seconds=MEMBERS_DEADLINE_SECONDS,
+        ignoring=AssertionError,
+    )

@@ -8,10 +8,10 @@ from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import Burial, wait_until_empty
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.waiting import wait_for
 
 PAIRS_TRIED_MAX = 20
 ARRIVAL_DEADLINE_SECONDS = 180.0
-POLL_SECONDS = 0.1
 
 
 @dataclass(frozen=True)
@@ -68,12 +68,7 @@ def in_transfer(cluster: Cluster) -> list[int]:
 def wait_until_arrived(cluster: Cluster) -> float:
     """Until nothing is on its way at any node; returns the seconds that took."""
     started = time.monotonic()
-    while sum(found := in_transfer(cluster)) > 0:
-        waited = time.monotonic() - started
-        assert waited < ARRIVAL_DEADLINE_SECONDS, (
-            f"still on their way after {waited:.0f} s: {found}"
-        )
-        time.sleep(POLL_SECONDS)
+    wait_for(lambda: not any(in_transfer(cluster)), seconds=ARRIVAL_DEADLINE_SECONDS)
     return time.monotonic() - started
 
 

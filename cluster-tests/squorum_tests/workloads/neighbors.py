@@ -12,7 +12,6 @@ from typing import Any
 from urllib.parse import urlencode
 
 from squorum_tests.nodes.node import Node
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import Route
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import AccessKey
@@ -24,6 +23,7 @@ from squorum_tests.sqs.raw_http import Answer, RawConnection
 from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.sqs.signatures import Request, Signer
 from squorum_tests.sqs.topic import Topic
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.request_cost import wire
 
 HEALTH = b"GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n"

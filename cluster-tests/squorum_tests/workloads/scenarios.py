@@ -19,6 +19,7 @@ from squorum_tests.nodes.node import Place
 from squorum_tests.reports.figures import Figures
 from squorum_tests.size import LONG, seed, size
 from squorum_tests.sqs import client, encryption
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.continuity import (
     Period,
     assert_none,
@@ -45,7 +46,6 @@ HANG_SECONDS = size(10, 30)
 LOSSES_OF_ALL = size(1, 5)
 # Of each queue, before a fault and after all nodes were lost; twice as many mean something.
 SENDS_BETWEEN = 60
-SENDS_DEADLINE_SECONDS = 60.0
 ACKED_MIN = 100
 
 # The promised limits apply at full size, on an idle machine. The short form shares the cores with other
@@ -106,14 +106,9 @@ def load_of_users(endpoints: str | list[str], figures: Figures) -> Iterator[list
 
 def wait_for_sends(workloads: list[Workload]) -> None:
     """Until some more sends of every queue were acknowledged."""
-    before = [acked(history) for history in histories(workloads)]
-    deadline = time.monotonic() + SENDS_DEADLINE_SECONDS
-    while True:
-        more = [acked(h) - b for h, b in zip(histories(workloads), before, strict=True)]
-        if min(more) >= SENDS_BETWEEN:
-            return
-        assert time.monotonic() < deadline, f"the load does not get going: {more} sends"
-        time.sleep(0.1)
+    found = histories(workloads)
+    before = [acked(history) for history in found]
+    wait_for(lambda: min(acked(h) - b for h, b in zip(found, before, strict=True)) >= SENDS_BETWEEN)
 
 
 def assert_unnoticed(
@@ -145,7 +140,10 @@ def survive_kills_in_turn(cluster: Breakable, figures: Figures) -> None:
             cluster.kill(kill % nodes)
             time.sleep(DOWN_SECONDS)
             ready.append(cluster.start_node(kill % nodes))
-            time.sleep(max(0.0, killed + KILL_PERIOD_SECONDS - time.monotonic()))
+            if LONG:
+                time.sleep(max(0.0, killed + KILL_PERIOD_SECONDS - time.monotonic()))
+            else:
+                wait_for_sends(workloads)
             gaps.append(longest_gap(found, Period(killed, time.monotonic())))
         under_fault = Period(began, time.monotonic())
         sent = sum(acked_within(history, under_fault) for history in found)

@@ -9,11 +9,11 @@ import uuid
 from collections.abc import Iterable, Iterator
 
 from squorum_tests.nodes.large_cluster import LargeCluster
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.function import Function
 from squorum_tests.sqs.mapping import Mapping, lambda_at
 from squorum_tests.sqs.placed import create_queue, through
 from squorum_tests.sqs.topic import Topic, sns_at
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.probe import Attempt, SendProbe
 
 # The time that a cluster has to adapt to a fault.

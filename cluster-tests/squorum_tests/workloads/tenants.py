@@ -15,11 +15,11 @@ from pathlib import Path
 
 from squorum_tests.nodes.node import Place
 from squorum_tests.sqs.raw_http import RawConnection
+from squorum_tests.waiting import wait_for
 
 BATCH = 10
 POLL_SECONDS = 1
 JOIN_SECONDS = 60.0
-AWAITED_SECONDS_MAX = 60.0
 FORK = multiprocessing.get_context("fork")
 
 
@@ -73,10 +73,7 @@ class Hands:
 
     def wait_for(self, count: int) -> None:
         """Until so many messages of the awaited tenants have come."""
-        deadline = time.monotonic() + AWAITED_SECONDS_MAX
-        while self._count.value < count:
-            assert time.monotonic() < deadline, f"{self._count.value} of {count} messages came"
-            time.sleep(0.05)
+        wait_for(lambda: self._count.value >= count)
 
     def end(self) -> list[Handled]:
         """Lets every consumer finish; what they got."""

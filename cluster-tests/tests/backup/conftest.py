@@ -10,6 +10,7 @@ from squorum_tests.backup.bucket import Bucket
 from squorum_tests.backup.contents import FUNCTION
 from squorum_tests.backup.fake_s3 import VIRTUAL_HOST, FakeS3
 from squorum_tests.machines.name_server import NameServer
+from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.node import Node
 from squorum_tests.programs.function import Function
 
@@ -35,13 +36,10 @@ def secured(function):
 def ten_messages(tmp_path_factory):
     """A node that the tests of a module share. They must not change its backlog."""
     node = Node(tmp_path_factory.mktemp("source"), arguments=("--shards", "2"))
-    try:
-        node.start()
+    with started(node):
         backlog.send(node, range(10))
         yield node
         assert node.unexpected_errors() == []
-    finally:
-        node.remove()
 
 
 @pytest.fixture

@@ -2,23 +2,14 @@
 
 import os
 
-from squorum_tests.programs.background import wait_for
-from squorum_tests.sqs import client
+from squorum_tests.faults.damage import body_files
 from squorum_tests.sqs.bulk import body_of, drain
-from squorum_tests.sqs.queue import Queue
-
-
-def body_files(node):
-    return list(node.data_dir.glob("state/bodies/*.body"))
-
-
-def queue_on(node):
-    sqs = client.sqs(node.endpoint)
-    return Queue(sqs, sqs.create_queue(QueueName="large")["QueueUrl"])
+from squorum_tests.sqs.queue import queue_on
+from squorum_tests.waiting import wait_for
 
 
 def drained(node):
-    return sorted(message["Body"] for message in drain(node.endpoint, queue_on(node)))
+    return sorted(message["Body"] for message in drain(node.endpoint, queue_on(node, "large")))
 
 
 def test_body_files_are_backed_up_salvaged_and_freed(start_node, repository):
@@ -26,7 +17,7 @@ def test_body_files_are_backed_up_salvaged_and_freed(start_node, repository):
         node.arguments += ("--log-retention-mib", "1", "--checkpoint-mib", "1")
 
     source = start_node(checkpoint_often)
-    queue, bodies = queue_on(source), []
+    queue, bodies = queue_on(source, "large"), []
 
     def send_until_there_are_files():
         bodies.append(body_of(f"{len(bodies):04}", 600_000))
@@ -49,5 +40,5 @@ def test_body_files_are_backed_up_salvaged_and_freed(start_node, repository):
     assert drained(source) == bodies
     # This much log triggers a checkpoint.
     for body in bodies[:2]:
-        queue_on(source).send(body)
+        queue_on(source, "large").send(body)
     wait_for(lambda: old_files.isdisjoint(body_files(source)))

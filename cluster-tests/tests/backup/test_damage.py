@@ -43,6 +43,7 @@ def flip_bit(path, choices):
     path.write_bytes(content)
 
 
+@pytest.mark.core
 def test_a_flipped_bit_in_any_file_is_found(backups, repository, choices):
     files = sorted(repository.chunks()) + [repository.manifest(it) for it in repository.ids()]
     for path in files * size(1, 10):

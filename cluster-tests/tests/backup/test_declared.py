@@ -4,11 +4,11 @@ import pytest
 
 from squorum_tests.backup.contents import connect, new_queue, queue_of
 from squorum_tests.nodes.stored import queue_names
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import Response, WebEndpoint
 from squorum_tests.sqs.schedule import FUTURE, Group, scheduler_at, take_one
 from squorum_tests.sqs.topic import Topic, follow, queue_arn
 from squorum_tests.variants import long_variant
+from squorum_tests.waiting import wait_for
 
 SCHEDULES = """
 [queues.jobs]

@@ -17,6 +17,7 @@ from squorum_tests.backup.repository import TIMEOUT_SECONDS, Directory
 from squorum_tests.faults.admin_proxy import admin_proxy
 from squorum_tests.faults.kill_at import killed_at_file_change
 from squorum_tests.nodes.leaders import wait_for_meta_leader
+from squorum_tests.waiting import wait_for
 
 OLD, NEW = range(10), range(60)
 STEPS_MAX = 200
@@ -158,10 +159,7 @@ def test_another_backup_replaces_an_interrupted_restore(source, start_node, repo
 
 def wait_for_admin_port(node):
     """A node is not ready while it is being restored."""
-    deadline = time.monotonic() + 60
-    while node.admin_get("/restore")[0] != 200:
-        assert time.monotonic() < deadline, node.log_tail()
-        time.sleep(0.02)
+    wait_for(lambda: node.admin_get("/restore")[0] == 200)
 
 
 def restart(cluster, indexes):

@@ -11,6 +11,7 @@ from squorum_tests.backup import backlog
 from squorum_tests.backup.bucket import PREFIX
 from squorum_tests.backup.repository import Directory
 from squorum_tests.backup.services import S3
+from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.node import Node
 
 WITHOUT_ROOT_ACCESS = ("setpriv", "--bounding-set=-dac_override,-dac_read_search")
@@ -21,14 +22,11 @@ def original(tmp_path_factory):
     """A target with two backups. Only the older one contains messages."""
     target = Directory(tmp_path_factory.mktemp("original") / "repository")
     node = Node(tmp_path_factory.mktemp("source"), arguments=("--shards", "2"))
-    try:
-        node.start()
+    with started(node):
         backlog.send(node, range(2))
         target.create(node)
         backlog.consume(node, range(2))
         target.create(node)
-    finally:
-        node.remove()
     return target
 
 

@@ -5,15 +5,11 @@ import shutil
 from squorum_tests.backup import backlog
 
 
-def backup_id(repository, node) -> str:
-    return repository.create(node)["backup"]["id"]
-
-
 def test_a_new_cluster_does_not_displace_the_last_backup_of_a_lost_one(start_node, repository):
     backlog.send(lost := start_node(), range(10))
-    oldest, *last = (backup_id(repository, lost) for _ in range(3))
+    oldest, *last = (repository.create_id(lost) for _ in range(3))
     replacement = start_node()
-    empty = [backup_id(repository, replacement) for _ in range(2)]
+    empty = [repository.create_id(replacement) for _ in range(2)]
     pruned = repository.prune("--keep", "2")
     assert (pruned["deleted"], pruned["kept"]) == ([oldest], [*last, *empty])
     repository.restore(replacement)
@@ -21,10 +17,10 @@ def test_a_new_cluster_does_not_displace_the_last_backup_of_a_lost_one(start_nod
 
 
 def test_a_named_backup_is_kept_and_never_counts_as_the_newest(start_node, repository):
-    first = backup_id(repository, node := start_node())
+    first = repository.create_id(node := start_node())
     shutil.copy(repository.manifest(first), repository.manifest("before_upgrade"))
     backlog.send(node, range(10))
-    newest = backup_id(repository, node)
+    newest = repository.create_id(node)
     (stray := repository.path / "locks/README").touch()
     pruned = repository.prune("--keep", "1")
     assert (pruned["deleted"], pruned["kept"]) == ([first], ["before_upgrade", newest])
@@ -34,10 +30,10 @@ def test_a_named_backup_is_kept_and_never_counts_as_the_newest(start_node, repos
 
 
 def test_an_incomplete_backup_does_not_replace_intact_ones(start_node, repository):
-    intact = backup_id(repository, node := start_node())
+    intact = repository.create_id(node := start_node())
     old_chunks = repository.chunks()
     backlog.send(node, range(10))
-    incomplete = backup_id(repository, node)
+    incomplete = repository.create_id(node)
     min(repository.chunks() - old_chunks).unlink()
     assert "nothing was deleted" in repository.fail("prune", "--keep", "1")
     assert repository.ids() == [intact, incomplete]

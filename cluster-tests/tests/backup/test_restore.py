@@ -12,13 +12,13 @@ from squorum_tests.backup.contents import connect, new_queue, queue_of
 from squorum_tests.backup.handles import LateHandles
 from squorum_tests.faults.admin_proxy import admin_proxy
 from squorum_tests.faults.wall_clock import WallClock
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.stored import queue_names
 from squorum_tests.sqs import client
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.topic import Topic, queue_arn, typed
+from squorum_tests.waiting import wait_for
 
 AGE = "squorum_backup_age_seconds"
 
@@ -75,7 +75,7 @@ def test_existing_definitions_are_replaced(start_node, secured, repository):
     old_user.list_queues()
     with ThreadPoolExecutor() as pool:
         polls = [pool.submit(queue.bodies, wait=20) for queue in (jobs, extra)]
-        settled(lambda: target.metric("squorum_polls_waiting") == 2 or None, "no poll is waiting")
+        wait_for(lambda: target.metric("squorum_polls_waiting") == 2)
         repository.restore(target)
         outcomes = [[] if isinstance(it.exception(), ClientError) else it.result() for it in polls]
     assert outcomes[1] == []
@@ -118,6 +118,7 @@ def test_clients_get_503_during_a_restore(start_node, repository):
     assert queue_names(sqs) == ["jobs"]
 
 
+@pytest.mark.core
 def test_a_cluster_that_has_held_a_message_is_refused(backed_up, start_node, repository):
     queue = new_queue(target := start_node(), "own")
     queue.send()
@@ -163,7 +164,7 @@ def test_every_node_reports_the_age_of_the_last_backup(start_cluster, repository
             text = node.admin_get("/metrics")[1]
             return AGE in text and seconds <= node.metric(AGE) < seconds + 600
 
-        settled(lambda: all(map(has_age, cluster.nodes)) or None, f"the age is not {seconds} s")
+        wait_for(lambda: all(map(has_age, cluster.nodes)))
 
     assert AGE not in cluster.nodes[0].admin_get("/metrics", 30)[1]
     assert repository.create(cluster.nodes[0])["warning"] is None

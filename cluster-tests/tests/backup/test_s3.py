@@ -68,10 +68,9 @@ def test_salvage_with_standard_aws_credentials(bucket, start_node):
     backlog.consume(target, range(10))
 
 
-def test_damaged_and_missing_objects_are_named(s3, bucket, start_node):
+def test_damaged_and_missing_objects_are_named(s3, bucket, ten_messages):
     repository = bucket(f"{BUCKET}/damaged")
-    backlog.send(source := start_node(), range(10))
-    repository.create(source)
+    repository.create(ten_messages)
     key, length = max(objects(s3, "damaged/chunks/").items(), key=lambda it: it[1])
     s3.put_object(Bucket=BUCKET, Key=key, Body=bytes(length))
     assert f"s3://{BUCKET}/{key}: its contents do not match" in repository.fail("verify")
@@ -79,14 +78,13 @@ def test_damaged_and_missing_objects_are_named(s3, bucket, start_node):
     assert f"s3://{BUCKET}/{key} is missing" in repository.fail("verify")
 
 
-def test_wrong_settings_fail_clearly(s3, bucket, start_node):
-    node = start_node()
+def test_wrong_settings_fail_clearly(s3, bucket, ten_messages):
     for repository, code in (
         (bucket(f"{BUCKET}/denied", secret="not-the-secret"), "SignatureDoesNotMatch"),
         (bucket(f"{BUCKET}/denied", key_id="unknown"), "InvalidAccessKeyId"),
     ):
         for command in ("create", "list", "verify", "prune", "restore"):
-            error = repository.fail(command, node=node)
+            error = repository.fail(command, node=ten_messages)
             assert code in error
             assert repository.location in error
             assert repository.environment["SQUORUM_S3_SECRET_ACCESS_KEY"] not in error

@@ -12,8 +12,8 @@ from squorum_tests.backup.fingerprint import fingerprint
 from squorum_tests.backup.flows import Flows
 from squorum_tests.backup.load import Load
 from squorum_tests.backup.outcome import Expectation
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.size import seed, size
+from squorum_tests.waiting import wait_for
 
 SHARDS = 3
 ROUNDS = 20
@@ -23,7 +23,7 @@ def applied(node):
     """Returns the index that the node's own replica of each group has applied."""
     status = node.status()
     return {
-        group["name"]: replica["applied"]
+        group["name"]: replica["applied_index"]
         for group in status["groups"]
         for replica in group["replicas"]
         if replica["node"] == status["this_node"]
@@ -36,10 +36,7 @@ def wait_until_replicated(cluster, survivor):
     now, indexes = time.monotonic(), [applied(node) for node in cluster.nodes]
     goals = {group: max(it[group] for it in indexes) for group in indexes[0]}
     assert len(goals) == SHARDS + 1
-    settled(
-        lambda: all(index >= goals[group] for group, index in applied(survivor).items()) or None,
-        "the survivor does not catch up",
-    )
+    wait_for(lambda: all(index >= goals[group] for group, index in applied(survivor).items()))
     return now
 
 
@@ -69,9 +66,7 @@ def lose_both_while_the_survivor_catches_up(cluster, order, load, _flows, choice
     survivor.kill()
     load.wait_for_rounds(20)
     survivor.spawn()
-    deadline = time.monotonic() + 60
-    while survivor.admin_get("/status")[0] != 200 or applied(survivor) in ({}, before):
-        assert time.monotonic() < deadline, survivor.log_tail()
+    wait_for(lambda: applied(survivor) not in ({}, before), interval=0, ignoring=AssertionError)
     time.sleep(choices.random() / 10)
     cluster.kill(*order)
     return earliest
@@ -119,6 +114,7 @@ def test_everything_that_the_survivor_had_comes_back(start_cluster, repository, 
     flows.check(target.nodes[-1])
 
 
+@pytest.mark.core
 def test_the_most_recent_of_two_survivors_is_used(start_cluster, start_node, repository):
     cluster = start_cluster(3)
     stale, recent, _ = cluster.nodes

@@ -8,9 +8,9 @@ import pytest
 from squorum_tests.backup import contents
 from squorum_tests.backup.repository import Directory
 from squorum_tests.backup.sample import BOUNCING_BODIES, BOUNCING_QUEUES
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.stored_cluster import StoredCluster
 from squorum_tests.repository import ROOT
+from squorum_tests.waiting import wait_for
 
 YEAR_SECONDS = 365 * 86_400
 
@@ -34,10 +34,7 @@ def test_a_sample_is_restored_a_year_later(make_node, secured, function, tmp_pat
 
 def check_pending_dead_letters(node):
     queues = [contents.queue_of(node, name) for name in BOUNCING_QUEUES]
-    settled(
-        lambda: sum(sum(it.counters()) for it in queues) == len(BOUNCING_BODIES) or None,
-        "a pending dead letter did not arrive",
-    )
+    wait_for(lambda: sum(sum(it.counters()) for it in queues) == len(BOUNCING_BODIES))
     for queue in queues:
         queue.set(RedrivePolicy="")
     assert sorted(body for it in queues for body in it.all_bodies()) == BOUNCING_BODIES

@@ -8,11 +8,11 @@ from squorum_tests.backup.kms import StrictKms
 from squorum_tests.backup.repository import Repository
 from squorum_tests.faults.admin_proxy import admin_proxy
 from squorum_tests.nodes import keys
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.sqs.access_keys import ANY, ROOT
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.queue import code_of
+from squorum_tests.waiting import wait_for
 
 SECRET_BODY = "sent after the restore"
 
@@ -86,7 +86,7 @@ def test_an_unencrypted_backup_is_restored_into_an_encrypted_cluster(
 
         def send_at_once(step):
             if '"finish"' in step:
-                settled(lambda: code_of(lambda: jobs.send(SECRET_BODY)) is None or None, "no send")
+                wait_for(lambda: code_of(lambda: jobs.send(SECRET_BODY)) is None)
             return True
 
         with admin_proxy(target, send_at_once) as url:

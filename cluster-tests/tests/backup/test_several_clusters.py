@@ -7,6 +7,7 @@ import pytest
 
 from squorum_tests.backup import backlog
 from squorum_tests.backup.repository import Directory
+from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.node import Node
 
 
@@ -27,12 +28,9 @@ def original(tmp_path_factory):
     target, backups = Directory(tmp_path_factory.mktemp("original") / "repository"), []
     for messages in (range(2), range(0)):
         node = Node(tmp_path_factory.mktemp("source"), arguments=("--shards", "2"))
-        try:
-            node.start()
+        with started(node):
             backlog.send(node, messages)
             backups.append([target.create(node)["backup"] for _ in range(3)])
-        finally:
-            node.remove()
     return History(target, *backups)
 
 

@@ -26,7 +26,9 @@ def kms():
 @pytest.mark.parametrize(
     ("encryption", "count"),
     [
-        pytest.param(encryption, count, marks=() if (encryption, count) == ("kms", 1) else LONG)
+        pytest.param(
+            encryption, count, marks=pytest.mark.core if (encryption, count) == ("kms", 1) else LONG
+        )
         for encryption in ("none", "file", "kms")
         for count in (1, 5)
     ],

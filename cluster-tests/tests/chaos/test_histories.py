@@ -101,6 +101,7 @@ VIOLATIONS = [
 ]
 
 
+@pytest.mark.core
 @pytest.mark.parametrize(("rule", "damage"), VIOLATIONS)
 def test_each_rule_is_reported_by_name(tmp_path, rule, damage):
     history = History()

@@ -43,6 +43,7 @@ def test_a_real_fault_passes_with_authentication(tmp_path, make_node):
     assert result["faults"][0]["stall"] > 3
 
 
+@pytest.mark.core
 def test_a_faulty_server_is_caught(tmp_path, own_node):
     sends = itertools.count()
 

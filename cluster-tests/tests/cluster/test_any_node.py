@@ -1,32 +1,53 @@
 """Any node answers any request, at once: what one node was told, every other node knows."""
 
+import contextlib
 import itertools
-import threading
+import json
 import time
+from concurrent.futures import Future, ThreadPoolExecutor
 
 import pytest
 from botocore.exceptions import ClientError
 
+from squorum_tests.nodes.leaders import wait_for_leader
+from squorum_tests.nodes.load import load
 from squorum_tests.size import size
 from squorum_tests.sqs import client
-from squorum_tests.sqs.queue import Queue, refused
+from squorum_tests.sqs.bulk import delete_all, in_parallel
+from squorum_tests.sqs.overflow import stored_by_leader
+from squorum_tests.sqs.queue import Queue, code_of, queue_on, refused
+from squorum_tests.sqs.raw_http import RawConnection, request_bytes
+from squorum_tests.sqs.topic import queue_at
+from squorum_tests.waiting import wait_for
+from squorum_tests.workloads.dead_letters import make, policy
 
 PAIRS = list(itertools.permutations(range(3), 2))
 QUEUES = size(20, 300)
 BODY_BYTES_MAX = 1 << 20
+IN_FLIGHT_MAX = 120_000
+POLL_SECONDS = 20
 
 
 @pytest.fixture
-def on(cluster):
+def on(three):
     """Makes a queue, by name, as one node sees it."""
 
-    def make(index: int, name: str) -> Queue:
-        endpoint = cluster.endpoints[index]
-        return Queue(client.sqs(endpoint), f"{endpoint}/{client.ACCOUNT}/{name}")
-
-    return make
+    endpoints = three.endpoints
+    clients = [client.sqs(endpoint) for endpoint in endpoints]
+    return lambda index, name: Queue(clients[index], f"{endpoints[index]}/{client.ACCOUNT}/{name}")
 
 
+def take(receiver: Queue, deleter: Queue, count: int) -> list[str]:
+    found: list[str] = []
+    while len(found) < count:
+        messages = receiver.receive(wait=5)
+        assert messages, f"only {len(found)} of {count} messages arrived"
+        delete_all(deleter, messages)
+        found += [message["Body"] for message in messages]
+    return found
+
+
+@pytest.mark.core
 def test_life_of_a_queue_over_all_nodes(on):
     for standard, number in itertools.product((True, False), range(3)):
         name = f"life{number}" + ("" if standard else ".fifo")
@@ -63,45 +84,31 @@ def test_life_of_a_queue_over_all_nodes(on):
                 queue.send("body", **more)
 
 
-def test_first_use_of_a_node_opens_its_sessions(cluster, on):
+def test_first_use_of_a_node_opens_its_sessions(three, on):
     """Nothing has expired then, and nothing has to be submitted again."""
     on(0, "first-use").sqs.create_queue(QueueName="first-use")
     for index in range(3):
         for body in range(30):
             on(index, "first-use").send(str(body))
-    assert [node.metric("squorum_sessions_reopened") for node in cluster.nodes] == [0, 0, 0]
+    assert [node.metric("squorum_sessions_reopened") for node in three.nodes] == [0, 0, 0]
 
 
+@pytest.mark.core
 def test_batches(on):
     for maker, (sender, receiver) in enumerate(PAIRS):
         name = f"batch{maker}.fifo" if maker % 2 else f"batch{maker}"
-        fifo = name.endswith(".fifo")
-        on(maker % 3, name).sqs.create_queue(
-            QueueName=name, Attributes={"FifoQueue": "true"} if fifo else {}
-        )
-        entries = [{"Id": str(n), "MessageBody": f"{n}"} for n in range(10)]
-        if fifo:
-            for entry in entries:
-                entry |= {"MessageGroupId": "g", "MessageDeduplicationId": entry["Id"]}
+        make(on(maker % 3, name).sqs, name)
+        ordered = {"MessageGroupId": "g"} if maker % 2 else {}
+        entries = [{"Id": it, "MessageBody": it, **ordered} for it in "0123456789"]
+        for entry in entries if ordered else ():
+            entry["MessageDeduplicationId"] = entry["Id"]
         assert len(on(sender, name).send_batch(entries)["Successful"]) == 10
-
-        queue = on(receiver, name)
-        found = []
-        while len(found) < 10:
-            messages = queue.receive(wait=5)
-            assert messages, f"only {len(found)} of 10 came"
-            found += [message["Body"] for message in messages]
-            handles = [
-                {"Id": str(n), "ReceiptHandle": message["ReceiptHandle"]}
-                for n, message in enumerate(messages)
-            ]
-            answer = on(sender, name).sqs.delete_message_batch(QueueUrl=queue.url, Entries=handles)
-            assert "Failed" not in answer
-        expected = [str(n) for n in range(10)]
-        assert (found if fifo else sorted(found)) == expected
-        assert queue.counters() == (0, 0, 0)
+        found = take(on(receiver, name), on(sender, name), 10)
+        assert (found if ordered else sorted(found)) == list("0123456789")
+        assert on(receiver, name).counters() == (0, 0, 0)
 
 
+@pytest.mark.core
 def test_new_queue_is_usable_everywhere_at_once(on):
     """No pause between the answer and its use elsewhere; and a deleted one is gone at once."""
     for number in range(QUEUES):
@@ -126,33 +133,182 @@ def test_largest_messages(on):
         part = str(receiver) * (BODY_BYTES_MAX // 10)
         entries = [{"Id": str(n), "MessageBody": part} for n in range(10)]
         assert len(on(sender, "large").send_batch(entries)["Successful"]) == 10
-        queue = on(receiver, "large")
-        count = 0
-        while count < 10:
-            messages = queue.receive(wait=5)
-            assert messages, f"only {count} of 10 came"
-            for message in messages:
-                assert message["Body"] == part
-                queue.delete(message)
-            count += len(messages)
+        assert take(on(receiver, "large"), on(receiver, "large"), 10) == [part] * 10
 
 
-def test_long_poll_is_woken_through_any_pair(on):
+def polling(pool, cluster, index: int, queue: Queue) -> Future[list[dict]]:
+    """Starts a long poll, and returns once its node, and no other, counts it as waiting."""
+    expected = [int(it == index) for it in range(3)]
+    poll = pool.submit(queue.receive, wait=POLL_SECONDS)
+    wait_for(lambda: [it.metric("squorum_polls_waiting") for it in cluster.nodes] == expected)
+    return poll
+
+
+@pytest.mark.core
+def test_long_poll_is_woken_through_any_pair(three, on):
     """A poll through one node gets what another node sends, without waiting for its end."""
-    on(0, "polled").sqs.create_queue(QueueName="polled")
-    for poller, sender in PAIRS:
-        found: list[tuple] = []
-        queue = on(poller, "polled")
-        polling = threading.Thread(
-            target=lambda queue=queue, found=found: found.append(
-                (queue.bodies(wait=10), time.monotonic())
-            )
-        )
-        polling.start()
-        time.sleep(0.5)
-        sent = time.monotonic()
-        on(sender, "polled").send(f"{sender} to {poller}")
-        polling.join()
-        bodies, received = found[0]
-        assert bodies == [f"{sender} to {poller}"]
-        assert received - sent < 2.0
+    queue_on(three.nodes[0], "polled", VisibilityTimeout="600")
+    with ThreadPoolExecutor(1) as pool:
+        for poller, sender in PAIRS:
+            poll = polling(pool, three, poller, on(poller, "polled"))
+            sent = on(sender, "polled").send()
+            [message] = poll.result(POLL_SECONDS / 2)
+            assert message["MessageId"] == sent["MessageId"]
+
+
+@pytest.mark.core
+def test_a_waiting_poll_uses_the_new_visibility_timeout(three, on):
+    queue = queue_on(three.nodes[0], "retimed", VisibilityTimeout="3600")
+    with ThreadPoolExecutor(1) as pool:
+        poll = polling(pool, three, 1, on(1, "retimed"))
+        queue.set(VisibilityTimeout=1)
+        queue.send()
+        assert len(poll.result()) == 1
+    queue.receive_one(POLL_SECONDS)
+
+
+def test_a_waiting_poll_receives_in_the_entry_of_a_send_on_its_node(three, on):
+    def entries() -> float:
+        return sum(node.metric("squorum_entries_proposed") for node in three.nodes)
+
+    def entries_for_a_delivery(index: int, **parameters) -> float:
+        poll, before = polling(pool, three, index, queue := on(index, "shared")), entries()
+        sent = queue.send(**parameters)
+        [message], used = poll.result(), entries() - before
+        assert message["MessageId"] == sent["MessageId"]
+        assert message["Attributes"]["ApproximateReceiveCount"] == "1"
+        assert queue.counters() == (0, 1, 0)
+        queue.delete(message)
+        return used
+
+    queue_on(three.nodes[0], "shared")
+    fifo = queue_on(three.nodes[0], "shared.fifo", FifoQueue="true")
+    with ThreadPoolExecutor(1) as pool:
+        # A poll is briefly not waiting while it queries the leaders, and shards have other entries.
+        for index in range(3):
+            assert any(entries_for_a_delivery(index) == 1 for _ in range(10))
+        assert entries_for_a_delivery(0, DelaySeconds=1) > 1
+
+        fifo.send("first", group="locked", id="first")
+        first = fifo.receive_one()
+        poll = polling(pool, three, 0, fifo)
+        fifo.send("second", group="locked", id="second")
+        assert fifo.counters() == (1, 1, 0)
+        fifo.delete(first)
+        assert [it["Body"] for it in poll.result()] == ["second"]
+
+
+def test_concurrent_permissions_and_tags_are_all_kept(three, on):
+    def add(number: int) -> None:
+        queue, label = on(number % 3, "labeled"), str(number)
+        grant = {"AWSAccountIds": [client.ACCOUNT], "Actions": ["*"]}
+        queue.sqs.add_permission(QueueUrl=queue.url, Label=label, **grant)
+        queue.sqs.tag_queue(QueueUrl=queue.url, Tags={label: ""})
+
+    queue = queue_on(three.nodes[0], "labeled")
+    in_parallel(add, 12)
+    assert len(json.loads(queue.attributes()["Policy"])["Statement"]) == 12
+    assert len(queue.sqs.list_queue_tags(QueueUrl=queue.url)["Tags"]) == 12
+
+
+def test_a_dead_letter_has_arrived_when_its_receive_returns(three, on):
+    """A receive waits for at most 200 ms, so a slower one proves nothing."""
+    queue_on(three.nodes[0], "dead")
+    queue_on(three.nodes[0], "source", VisibilityTimeout="0", RedrivePolicy=policy("dead", 1))
+    for index in [0, 1, 2] * 3:
+        source, dead = on(index, "source"), on(index, "dead")
+        source.send()
+        source.receive_one()
+        wait_for(lambda source=source: source.counters() == (1, 0, 0))
+        began = time.monotonic()
+        assert source.receive() == []
+        dead.delete(dead.receive_one(0 if time.monotonic() - began < 0.2 else POLL_SECONDS))
+
+
+def test_a_page_after_a_purge_has_only_new_messages(three):
+    queue = queue_on(three.nodes[0], "paged.fifo", FifoQueue="true")
+    for body in "abcd":
+        queue.send(body, group="g", id=body)
+    path = f"/queues/{client.ACCOUNT}/paged.fifo/messages?limit=2"
+    token = three.nodes[1].admin_json(path)["next_token"]
+    queue.purge()
+    queue.send("new", group="g", id="new")
+    page = three.nodes[2].admin_json(f"{path}&token={token}")
+    assert ([it["Body"] for it in page["messages"]], page["next_token"]) == (["new"], None)
+
+
+def test_many_receive_the_largest_messages_at_once(three):
+    """They exceed the size of a response between nodes, and the gateway does not lead."""
+    name, count, consumers = "large.fifo", 60, 8
+    queue = queue_on(three.nodes[0], name, FifoQueue="true", VisibilityTimeout="600")
+    endpoint = three.endpoints[three.others(wait_for_leader(three, name))[0]]
+    queue, received = Queue(client.sqs_of_users(endpoint), queue.url), []
+
+    def send(worker: int) -> None:
+        for body in map(str, range(worker, count, consumers)):
+            queue.send(f"{body} ".ljust(BODY_BYTES_MAX, "x"), group=body, id=body)
+
+    def receive(_worker: int) -> None:
+        while messages := queue.receive(wait=1):
+            for it in messages:
+                received.append(
+                    (it["Body"].split()[0], it["Attributes"]["ApproximateReceiveCount"])
+                )
+                queue.delete(it)
+
+    in_parallel(send, consumers)
+    in_parallel(receive, consumers)
+    assert sorted(received) == sorted((str(body), "1") for body in range(count))
+    assert queue.counters() == (0, 0, 0)
+
+
+def test_a_node_with_outdated_attributes_applies_the_new_ones(three):
+    """The node is paused during the changes, so it finds the requests and the changes together."""
+    stale, other, _ = three.nodes
+    small, slow = queue_at(other.endpoint, "small"), queue_at(other.endpoint, "slow")
+    ordered = queue_at(other.endpoint, "ordered.fifo")
+    ordered.set(ContentBasedDeduplication="true")
+    sends = [(small, {}), (slow, {}), (ordered, {"MessageGroupId": "g"})]
+    sends = [{"QueueUrl": it.url, "MessageBody": "x" * 1025, **more} for it, more in sends]
+    with contextlib.ExitStack() as stack:
+        connections = [stack.enter_context(RawConnection(stale.port)) for _ in sends]
+        for connection, send in zip(connections, sends, strict=True):
+            assert connection.call("SendMessage", send).status == 200
+        stale.pause()
+        try:
+            small.set(MaximumMessageSize=1024)
+            slow.set(DelaySeconds=900)
+            ordered.set(ContentBasedDeduplication="false")
+            for connection, send in zip(connections, sends, strict=True):
+                connection.send(request_bytes("SendMessage", send))
+        finally:
+            stale.resume()
+        statuses = [connection.read_answer().status for connection in connections]
+    three.wait_until_well()
+    # After a long pause, the node may consider itself cut off.
+    assert all(it in (due, 503) for it, due in zip(statuses, (400, 200, 400), strict=True)), (
+        statuses
+    )
+    assert slow.counters()[0] == 1
+
+
+@pytest.mark.fact("limit.in-flight-standard")
+def test_the_in_flight_limit_covers_all_partitions(three, on):
+    """Each node sends to its own partition, so that none of them reaches the limit alone."""
+    wait_for(three.is_balanced)
+    queue = queue_on(three.nodes[0], "limited", VisibilityTimeout="43200")
+    load("send", three.nodes, queue.name, messages=IN_FLIGHT_MAX + 3000, batch=10, size=64)
+    assert max(stored_by_leader(three.nodes, queue)) < IN_FLIGHT_MAX
+    receive = {"QueueUrl": queue.url, "MaxNumberOfMessages": 10, "WaitTimeSeconds": 1}
+
+    def receive_until_limit(worker: int) -> None:
+        with RawConnection(three.nodes[worker % 3].port) as connection:
+            while connection.call("ReceiveMessage", receive).json.get("Messages"):
+                pass
+
+    wait_for(lambda: in_parallel(receive_until_limit) or queue.counters()[1] >= IN_FLIGHT_MAX)
+    # Concurrent receives from several partitions may exceed the limit slightly.
+    assert queue.counters()[1] <= IN_FLIGHT_MAX + 2000
+    for index in range(3):
+        wait_for(lambda index=index: code_of(on(index, queue.name).receive) == "OverLimit")
+    queue.delete_queue()

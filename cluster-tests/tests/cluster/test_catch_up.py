@@ -10,6 +10,7 @@ from squorum_tests.nodes.load import load, loading
 from squorum_tests.nodes.replicas import wait_until_equal
 from squorum_tests.size import LONG, size
 from squorum_tests.sqs import client
+from squorum_tests.waiting import wait_for
 
 MESSAGES = size(30_000, 500_000)
 RETENTION_MIB = size(1, 32)
@@ -21,8 +22,10 @@ RETENTION_ARGUMENTS = (
 )
 # What is sent is consumed, so that the backlog, which has its price, stays the same.
 LOAD = "pipeline"
-WARM_UP_SECONDS = 2.0
-BASELINE_SECONDS = size(2, 20)
+# The short form checks no rates.
+WARM_UP_SECONDS = size(0.3, 2.0)
+BASELINE_SECONDS = size(0.3, 20)
+SHORT_FORM_RATE = 2_000
 LOST_SHARE_MAX = 0.10
 # Of what three nodes can send, in the two runs. The bar is for the first. Whoever sends all that can
 # be sent loses to every hiccup of the disk that the nodes here share, by more than the bar has room
@@ -57,19 +60,15 @@ def rate_over(node, seconds: float) -> float:
 
 def wait_until_caught_up(cluster, away: int) -> None:
     replica = cluster.nodes[away].status()["this_node"]
-    deadline = time.monotonic() + CAUGHT_UP_DEADLINE_SECONDS
-    while True:
-        # Each group has a leader then, who knows the lag.
+
+    def lag() -> float:
+        # In a healthy cluster, each group has a leader, which knows the lag.
         cluster.wait_until_well(CAUGHT_UP_DEADLINE_SECONDS)
-        lags = [
-            cluster.nodes[other].metric("squorum_group_replica_lag_entries", replica=replica)
-            for other in cluster.others(away)
-        ]
-        if sum(lags) <= LAG_ENTRIES_MAX:
-            return
-        assert time.monotonic() < deadline, f"entries behind: {sum(lags):.0f}"
-        # Who asks more often takes more of the cores than catching up does.
-        time.sleep(1.0)
+        nodes = (cluster.nodes[other] for other in cluster.others(away))
+        return sum(it.metric("squorum_group_replica_lag_entries", replica=replica) for it in nodes)
+
+    # Frequent requests would take more CPU time than catching up does.
+    wait_for(lambda: lag() <= LAG_ENTRIES_MAX, seconds=CAUGHT_UP_DEADLINE_SECONDS, interval=1)
 
 
 @pytest.mark.timeout(3600)
@@ -96,7 +95,11 @@ def test_back_by_snapshot(make_cluster, figures, load_share):
     first = sqs.send_message(
         QueueUrl=fifo, MessageBody="kept", MessageGroupId="g", MessageDeduplicationId="id"
     )
-    rate = {"rate": round(load_share * before)} if load_share < ALL else {}
+    rate = (
+        {"rate": round(load_share * before) if LONG else SHORT_FORM_RATE}
+        if load_share < ALL
+        else {}
+    )
     with loading(LOAD, sender, "rate", batch=10, **rate):
         time.sleep(WARM_UP_SECONDS)
         without = rate_over(sender, BASELINE_SECONDS)

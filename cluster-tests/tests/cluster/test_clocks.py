@@ -10,9 +10,14 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from squorum_tests.faults.wall_clock import WallClock
+from squorum_tests.nodes.replicas import wait_until_equal
 from squorum_tests.size import size
 from squorum_tests.sqs import client
+from squorum_tests.sqs.bulk import in_parallel
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.topic import typed
+from squorum_tests.waiting import wait_for
+from squorum_tests.workloads.dead_letters import make
 from squorum_tests.workloads.promptness import assert_prompt, best_of_three
 
 pytestmark = pytest.mark.timeout(600)
@@ -23,8 +28,6 @@ QUEUES = 12
 SECONDS = 2
 OFF_SECONDS_MAX = 1.0
 PATIENCE_SECONDS = 10
-# Until leaderships are where they belong.
-BALANCED_SECONDS = 7
 # The shortest that there is.
 RETENTION_SECONDS = 60
 SLEEP_SECONDS = size(4, 30)
@@ -56,7 +59,7 @@ def test_a_node_that_was_behind_is_set_right(clocks, figures):
 
 def test_a_leader_that_is_an_hour_ahead_dies(clocks, figures):
     cluster, _ = clocks(HOUR, 0, 0)
-    time.sleep(BALANCED_SECONDS)
+    wait_for(cluster.is_balanced)
     assert_seconds_last(cluster, figures, 0, 1, 2)
     cluster.kill(0)
     assert_seconds_last(cluster, figures, 1, 2)
@@ -89,6 +92,38 @@ def test_machines_sleep(clocks, figures):
     assert_on_time([off])
 
 
+def test_timers_and_sessions_expire_while_the_majority_is_down_for_hours(clocks):
+    """The third node is only paused, so it returns with sessions that the shards have ended."""
+    cluster, clocks = clocks(0, 0, 0)
+    timed = queue_at(cluster, 0, "timed")
+    timed.send("delayed", DelaySeconds=900)
+    for body, hours in (("due", 2), ("not due", 4)):
+        deliver_at = {"squorum.deliver-at": round((time.time() + hours * HOUR) * 1000)}
+        timed.send(body, MessageAttributes=typed(**deliver_at))
+    ordered = queue_at(cluster, 2, "ordered.fifo")
+    ordered.send(group="g", id="first")
+    wait_until_equal(cluster.nodes[2])
+
+    cluster.pause(2)
+    cluster.kill(0, 1)
+    for clock in clocks:
+        clock.set(3 * HOUR)
+    cluster.nodes[0].spawn()
+    cluster.start_node(1)
+    cluster.nodes[0].wait_until_ready()
+    assert {timed.receive_one(PATIENCE_SECONDS)["Body"] for _ in range(2)} == {"delayed", "due"}
+    assert timed.counters() == (0, 2, 1)
+    queue_at(cluster, 0, "ordered.fifo").send(group="g", id="other")
+
+    cluster.resume(2)
+    cluster.wait_until_well()
+    # The small send gets a batch of its own, which can overtake that of the others.
+    sizes = [100_000, 1, 100_000]
+    in_parallel(lambda it: ordered.send("x" * sizes[it], group="g", id=str(it)), len(sizes))
+    assert ordered.counters() == (2 + len(sizes), 0, 0)
+    assert cluster.nodes[2].metric("squorum_sessions_reopened") > 0
+
+
 @pytest.mark.long("takes minutes")
 @pytest.mark.parametrize(
     ("ahead_seconds", "steps", "dead"),
@@ -105,12 +140,12 @@ def test_machines_sleep(clocks, figures):
 def test_a_minute_with_a_wrong_clock(clocks, figures, ahead_seconds, steps, dead):
     """While it lasts all that counts time is used again and again; in the middle the leaders change."""
     cluster, (stepping, *_) = clocks(*ahead_seconds)
-    time.sleep(BALANCED_SECONDS)
+    wait_for(cluster.is_balanced)
     cluster.kill(*dead)
     alive = [index for index in range(3) if index not in dead]
     with stepped(stepping, steps):
         kept = queue_at(cluster, alive[0], "kept", MessageRetentionPeriod=RETENTION_SECONDS)
-        fifo = queue_at(cluster, alive[0], "once.fifo", FifoQueue="true")
+        fifo = queue_at(cluster, alive[0], "once.fifo")
         kept.send("kept")
         sent = time.monotonic()
         first = fifo.send("once", group="group", id="id")["MessageId"]
@@ -150,8 +185,7 @@ def stepped(clock: WallClock, steps: tuple[float, ...]):
 def queue_at(cluster, index: int, name: str, **attributes) -> Queue:
     """A queue as asked for through one node."""
     texts = {name: str(value) for name, value in attributes.items()}
-    sqs = client.sqs_of_users(cluster.endpoints[index])
-    return Queue(sqs, sqs.create_queue(QueueName=name, Attributes=texts)["QueueUrl"])
+    return make(client.sqs_of_users(cluster.endpoints[index]), name, **texts)
 
 
 @best_of_three

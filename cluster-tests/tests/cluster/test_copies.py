@@ -12,9 +12,9 @@ from squorum_tests.machines.machine import Stalls
 from squorum_tests.nodes.cluster import ADMIN_PORT, CLUSTER_PORT, PORT
 from squorum_tests.nodes.node import Place
 from squorum_tests.nodes.replicas import wait_until_equal
-from squorum_tests.programs.background import wait_for
 from squorum_tests.size import size
 from squorum_tests.variants import long_variant
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.continuity import Period
 from squorum_tests.workloads.scenarios import (
     assert_unnoticed,
@@ -71,11 +71,6 @@ def copies_of(cluster, make_node) -> list:
     return copies
 
 
-def reason(node) -> str:
-    """Why the node is not ready."""
-    return node.admin_get("/health/ready")[1]
-
-
 @pytest.mark.parametrize("copied", ["running", long_variant("stopped")])
 def test_copies_of_all_members_beside_two_of_them(cluster, make_node, figures, copied):
     if copied == "stopped":
@@ -93,11 +88,11 @@ def test_copies_of_all_members_beside_two_of_them(cluster, make_node, figures, c
         for copy in copies:
             copy.spawn()
         for copy in copies:
-            wait_for(lambda copy=copy: REFUSED in reason(copy))
+            wait_for(lambda copy=copy: REFUSED in copy.readiness())
         time.sleep(REFUSED_SECONDS)
         wait_for_sends(workloads)
         for copy in copies:
-            assert REFUSED in reason(copy), reason(copy)
+            assert REFUSED in copy.readiness(), copy.readiness()
             copy.wait_for_log(REFUSED)
             assert REFUSED in copy.status()["findings"][0]["why"]
         shown = cluster.command(0, "status").stdout
@@ -121,8 +116,8 @@ def test_a_member_restored_from_an_old_backup(cluster):
     shutil.move(restored.data_dir, last)
     shutil.move(backup, restored.data_dir)
     restored.spawn()
-    wait_for(lambda: REFUSED in reason(restored))
-    assert "an old backup or a copy" in reason(restored)
+    wait_for(lambda: REFUSED in restored.readiness())
+    assert "an old backup or a copy" in restored.readiness()
     restored.kill()
     shutil.rmtree(restored.data_dir)
     shutil.move(last, restored.data_dir)

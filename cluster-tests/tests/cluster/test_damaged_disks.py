@@ -10,10 +10,9 @@ import pytest
 from squorum_tests.faults.bad_sector import BadSector
 from squorum_tests.faults.damage import scrub
 from squorum_tests.nodes.replicas import wait_until_equal, wait_until_voters
-from squorum_tests.programs.background import wait_for
-from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import body_of
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, queue_on
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(900)
 
@@ -24,8 +23,7 @@ BODIES = {f"message {number}" for number in range(30)}
 
 
 def send(cluster) -> Queue:
-    sqs = client.sqs(cluster.endpoints[0])
-    queue = Queue(sqs, sqs.create_queue(QueueName="kept")["QueueUrl"])
+    queue = queue_on(cluster.nodes[0], "kept")
     for body in BODIES:
         queue.send(body)
     return queue
@@ -154,18 +152,3 @@ def test_damage_that_shows_when_a_message_is_read_ends_in_a_new_member(cluster):
     node.spawn()
     assert_is_new(cluster, node, former)
     assert not (node.data_dir / "check-state").exists()
-
-
-def test_members_of_the_first_release_are_understood(make_cluster, released_program):
-    """They do not say whom they hear."""
-    cluster = make_cluster(program=released_program)
-    cluster.start()
-    queue, node = send(cluster), cluster.nodes[1]
-    former = identity(node)
-    node.program = None
-    node.expected_errors.append(PUT_AWAY)
-    node.kill()
-    (node.data_dir / "log/marker").unlink()
-    node.start(READY_DEADLINE_SECONDS)
-    assert identity(node) != former
-    assert set(queue.all_bodies()) == BODIES

@@ -10,6 +10,7 @@ from squorum_tests.size import seed, size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import drain, wait_until_empty
 from squorum_tests.variants import long_variant
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import (
     Pair,
     in_transfer,
@@ -33,13 +34,11 @@ LOAD_DEADLINE_SECONDS = 1200.0
 
 
 def wait_until_settled(load: PoisonLoad, count: int) -> None:
-    deadline = time.monotonic() + LOAD_DEADLINE_SECONDS
-    while load.records.settled() < count:
+    def count_settled() -> int:
         load.assert_no_failure()
-        assert time.monotonic() < deadline, (
-            f"{load.records.settled()} of {count} messages are settled"
-        )
-        time.sleep(0.02)
+        return load.records.settled()
+
+    wait_for(lambda: count_settled() >= count, seconds=LOAD_DEADLINE_SECONDS, interval=0.02)
 
 
 def is_on_its_way(cluster) -> bool:

@@ -1,16 +1,18 @@
 """Queues are deleted and created again while dead letters are on their way, and leaders die meanwhile:
 nothing is stuck, nothing lost that AWS would keep, and the disk is given back."""
 
+import contextlib
 import time
 from collections import Counter
 
 import pytest
 
 from squorum_tests.nodes.leaders import wait_for_leader, wait_for_meta_leader
-from squorum_tests.size import size
+from squorum_tests.size import LONG, size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import Burial, drain, look, send_all, tag_of, wait_until_empty
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import arn, in_transfer, make, wait_until_arrived
 from squorum_tests.workloads.disk import least_state_bytes, state_bytes
 from squorum_tests.workloads.scenarios import one_name
@@ -20,27 +22,15 @@ MESSAGES = size(300, 1_000)
 BODY_BYTES = 8 * 1024
 # Few, so that most of the messages are still there when something happens.
 BURIERS = 2
-NAME_BLOCKED_SECONDS = 60.0
-DEADLINE_SECONDS = 60.0
+NAME_BLOCKED_SECONDS = size(0, 61)
 # Nothing waits for a dead leader if it led the source too: then nothing leaves.
 WAITING_SECONDS = 0.5
 # So much log, and the state is flushed.
 ARGUMENTS = ("--checkpoint-mib", "1", "--log-retention-mib", "1")
+if not LONG:
+    ARGUMENTS += ("--immediate-recreate-and-purge",)
 # Of what all bodies took.
 KEPT_SHARE_MAX = 0.1
-
-
-def wait_until(condition, otherwise: str) -> None:
-    assert came_true(condition, DEADLINE_SECONDS), otherwise
-
-
-def came_true(condition, deadline_seconds: float) -> bool:
-    deadline = time.monotonic() + deadline_seconds
-    while not condition():
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(0.01)
-    return True
 
 
 class Cycle:
@@ -84,7 +74,7 @@ class Cycle:
         gone = self.send(self.gone, "gone", MESSAGES)
         self.left = self.send(self.kept, "kept", MESSAGES)
         with self.bury(self.kept), self.bury(self.gone):
-            wait_until(lambda: self.dead.counters()[0] >= MESSAGES // 8, "no dead letter arrives")
+            wait_for(lambda: self.dead.counters()[0] >= MESSAGES // 8, interval=0.01)
             delete(self.gone)
         wait_until_arrived(self.cluster)
         came = by_tag(drain(self.endpoint, self.dead), {**gone, **self.left})
@@ -96,18 +86,19 @@ class Cycle:
         """What arrived in it goes with it. What is on its way comes back, and stays."""
         self.left |= self.send(self.kept, "more", MESSAGES)
         with self.bury(self.kept) as burial:
-            wait_until(lambda: self.dead.counters()[0] >= MESSAGES // 8, "no dead letter arrives")
+            wait_for(lambda: self.dead.counters()[0] >= MESSAGES // 8, interval=0.01)
             # In every second cycle dead letters wait for a leader when their queue is deleted.
             if self.number % 2 == 0:
                 dying = self.kill_leader(self.dead)
-                came_true(lambda: sum(in_transfer(self.cluster)) > 0, WAITING_SECONDS)
+                with contextlib.suppress(AssertionError):
+                    wait_for(lambda: any(in_transfer(self.cluster)), seconds=WAITING_SECONDS)
             self.on_their_way = sum(in_transfer(self.cluster))
             answered = delete(self.dead)
             self.deleted = time.monotonic()
             if self.number % 2 == 1:
                 dying = self.kill_leader(None if self.number % 4 == 1 else self.kept)
             self.revive(dying)
-            wait_until(lambda: self.is_handed_out(burial), "nothing is handed out any more")
+            wait_for(lambda: self.is_handed_out(burial), interval=0.01)
         wait_until_arrived(self.cluster)
         stayed = by_tag(look(self.endpoint, self.kept), self.left)
         assert sum(self.kept.counters()) == len(stayed)
@@ -125,9 +116,9 @@ class Cycle:
 
     def create_again(self) -> None:
         """Dead letters go to the new queue, and a new source is one like any other."""
-        time.sleep(max(0.0, self.deleted + NAME_BLOCKED_SECONDS + 1 - time.monotonic()))
+        time.sleep(max(0.0, self.deleted + NAME_BLOCKED_SECONDS - time.monotonic()))
         with self.bury(self.kept) as burial:
-            wait_until(lambda: self.is_handed_out(burial), "nothing is handed out")
+            wait_for(lambda: self.is_handed_out(burial), interval=0.01)
             self.dead = make(self.sqs, self.dead.name)
             leads = (self.dead, self.kept, None)[self.number % 3]
             self.revive(self.kill_leader(leads))
@@ -171,7 +162,7 @@ def test_deleted_under_way(make_cluster, figures):
     cluster.wait_until_well()
     began = time.monotonic()
     with one_name(cluster) as endpoint:
-        # Names are blocked for a minute, which all cycles wait for together.
+        # At full size, names are blocked for a minute, which all cycles wait for together.
         cycles = [Cycle(cluster, endpoint, number) for number in range(CYCLES)]
         for cycle in cycles:
             cycle.delete_a_source()

@@ -15,6 +15,7 @@ from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import WORKERS, in_parallel
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.scenarios import one_name
 
 MESSAGES = size(200, 2_000)
@@ -77,11 +78,6 @@ class Arrivals:
         for thread in self._threads:
             thread.join()
 
-    def wait_for(self, count: int, deadline: float) -> None:
-        while len(self.of_body) < count:
-            assert time.time() < deadline, f"{len(self.of_body)} of {count} messages have come"
-            time.sleep(0.05)
-
     def _poll(self, endpoint: str, name: str) -> None:
         sqs = client.sqs_of_users(endpoint)
         queue = Queue(sqs, sqs.get_queue_url(QueueName=name)["QueueUrl"])
@@ -103,14 +99,7 @@ class Arrivals:
 def patiently(call):
     """What a call answers as soon as it does. All nodes may be down; a client of users' settings gives
     up after some tries."""
-    deadline = time.monotonic() + OUTAGE_SECONDS_MAX
-    while True:
-        try:
-            return call()
-        except Exception:
-            if time.monotonic() > deadline:
-                raise
-            time.sleep(0.05)
+    return wait_for(call, until=lambda _: True, seconds=OUTAGE_SECONDS_MAX, ignoring=Exception)
 
 
 def entry(body: str, due: float) -> dict:
@@ -171,7 +160,7 @@ def test_messages_come_at_their_time_while_leaders_die(cluster, figures):
         time.sleep(max(0.0, min(due.values()) - time.time()))
         troubles = break_leaders(cluster, name)
         last = max(due.values()) + VISIBILITY_TIMEOUT_SECONDS + OUTAGE_SECONDS_MAX
-        arrivals.wait_for(MESSAGES, last)
+        wait_for(lambda: len(arrivals.of_body) >= MESSAGES, seconds=last - time.time())
     assert arrivals.of_body.keys() == due.keys()
     assert all(len(came) == 1 for came in arrivals.of_body.values()), "a message came twice"
     of_body = {body: came[0] for body, came in arrivals.of_body.items()}

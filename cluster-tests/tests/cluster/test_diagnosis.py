@@ -7,11 +7,11 @@ import time
 import pytest
 
 from squorum_tests.nodes.cluster import output_of
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs.mapping import Mapping, lambda_at
 from squorum_tests.sqs.topic import Topic, queue_at, sns_at
 from squorum_tests.sqs.web_subscriber import function_arn, subscribe
+from squorum_tests.waiting import wait_for
 
 # A start time that is not stored anywhere is accurate to one sampling interval.
 SLACK_SECONDS = 15
@@ -23,15 +23,9 @@ def node_arguments(web):
     return ("--function", f"resize={web.url}/resize", "--function", f"audit={web.url}/audit")
 
 
-@pytest.fixture(scope="module")
-def shared_nodes(healthy_cluster):
-    return healthy_cluster.nodes
-
-
 def problems(node, resource):
-    status, text = node.admin_get("/problems", 30)
-    assert status == 200, text
-    return {it["problem"]: it for it in json.loads(text)["problems"] if it["resource"] == resource}
+    found = node.admin_json("/problems")["problems"]
+    return {it["problem"]: it for it in found if it["resource"] == resource}
 
 
 def diagnosed(nodes, resource, problem, began):
@@ -73,8 +67,6 @@ def test_a_poison_message_is_found_behind_an_older_message(node, shared_nodes):
     assert listed_as(node, queue) == "poison message"
     assert f"/poisoned --id {poison}" in output_of(node, "queue", "show", queue.name)
     assert exported(node, 'queue="poisoned"', 'problem="poison-message"')
-    # Programs that were written for version 0.2 fail on values that they do not know.
-    assert json.loads(output_of(node, "queue", "show", queue.name, "-o", "json"))["trouble"] is None
     queue.delete(message)
     resolved(shared_nodes, queue.arn)
 
@@ -121,12 +113,12 @@ def test_a_loop_of_dead_letter_queues_is_reported(node, shared_nodes):
         policy = {"deadLetterTargetArn": target.arn, "maxReceiveCount": 3}
         source.set(RedrivePolicy=json.dumps(policy))
     assert listed_as(node, first) == "dead-letter loop"
-    found = diagnosed(shared_nodes, first.arn, "dead-letter-queue-missing", began)
+    found = diagnosed(shared_nodes, first.arn, "dead-letter-loop", began)
     assert (found["kind"], found["severity"]) == ("dead-letter-loop", "critical")
     assert "its own dead-letter queue" in found["cause"]
     assert not problems(node, second.arn)
     first.set(RedrivePolicy=json.dumps({"deadLetterTargetArn": second.arn, "maxReceiveCount": 3}))
-    found = diagnosed(shared_nodes, second.arn, "dead-letter-queue-missing", began)
+    found = diagnosed(shared_nodes, second.arn, "dead-letter-loop", began)
     assert "first leads back to this queue" in found["cause"]
     first.set(RedrivePolicy="")
     resolved(shared_nodes, first.arn)

@@ -5,7 +5,6 @@ import json
 import pytest
 
 from squorum_tests.nodes.cluster import output_of
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
@@ -19,6 +18,7 @@ from squorum_tests.sqs.web_subscriber import (
     redrive_to,
     subscribe,
 )
+from squorum_tests.waiting import wait_for
 
 
 @pytest.fixture(scope="module")
@@ -50,9 +50,7 @@ def topic(node, shared_nodes, unique):
 
 
 def first_problem(node) -> dict:
-    status, text = node.admin_get("/problems?limit=1", 30)
-    assert status == 200, text
-    return next(iter(json.loads(text)["problems"]), {})
+    return next(iter(node.admin_json("/problems?limit=1")["problems"]), {})
 
 
 def finding(node) -> dict:

@@ -9,21 +9,20 @@ import pytest
 from squorum_tests.nodes.leaders import wait_for_leader
 from squorum_tests.reports.runs import percentile
 from squorum_tests.size import LONG, size
-from squorum_tests.sqs import client
+from squorum_tests.sqs.topic import queue_at
 from squorum_tests.workloads.probe import SendProbe
 
 KILLS = size(5, 100)
 P50_SECONDS_MAX = 0.5
 P99_SECONDS_MAX = 1.2
-SETTLE_SECONDS = 1.0
+SETTLE_SECONDS = size(0.0, 1.0)
 
 
+@pytest.mark.core
 @pytest.mark.timeout(1800)
 def test_kill_of_a_leader(cluster, figures):
     queue = "probe.fifo"
-    sqs = client.sqs_of_users(cluster.endpoints[0])
-    path = sqs.create_queue(QueueName=queue, Attributes={"FifoQueue": "true"})["QueueUrl"]
-    path = path.split("/", 3)[3]
+    path = queue_at(cluster.endpoints[0], queue).url.split("/", 3)[3]
     outages: list[float] = []
     # Those before a kill that fails the test are kept too.
     figures.note(seconds=outages)
@@ -32,6 +31,7 @@ def test_kill_of_a_leader(cluster, figures):
         dying = wait_for_leader(cluster, queue)
         place = cluster.nodes[cluster.others(dying)[len(outages) % 2]].place
         with SendProbe(place, f"http://{place.host}:{place.port}/{path}") as probe:
+            probe.wait_for_success(time.monotonic())
             time.sleep(SETTLE_SECONDS)
             killed = time.monotonic()
             cluster.kill(dying)

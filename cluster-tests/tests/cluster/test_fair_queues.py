@@ -12,10 +12,10 @@ from statistics import median
 
 import pytest
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.reports.runs import TOO_BUSY
 from squorum_tests.size import size
 from squorum_tests.sqs import client
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.tenants import Handled, Hands, Processors, Senders, flood, p99
 
 BACKLOG = size(6_000, 100_000)
@@ -75,9 +75,7 @@ def passed(handled: list[Handled]) -> list[int]:
 
 
 @pytest.fixture
-def balanced_cluster(make_cluster):
-    cluster = make_cluster()
-    cluster.start()
+def balanced_cluster(cluster):
     wait_for(cluster.is_balanced)
     return cluster
 

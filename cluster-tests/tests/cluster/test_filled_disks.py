@@ -11,11 +11,11 @@ from botocore.exceptions import BotoCoreError, ClientError
 from squorum_tests.faults.disk_image import DiskImage, is_supported
 from squorum_tests.faults.full_disk import refusal_of, seconds_until_taken
 from squorum_tests.faults.small_disk import TAKEN_AGAIN_SECONDS_MAX
-from squorum_tests.programs.background import wait_for
 from squorum_tests.size import LONG, size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import body_of, delete_all, drain, send_all, tag_of
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.traffic import Traffic
 
 # XFS takes 64 MiB of the device for its journal.
@@ -177,7 +177,7 @@ def test_a_program_that_takes_every_freed_block_stops_no_node(mount, make_node, 
         assert node.is_ready()
     disk.remove_filler()
     wait_for(lambda: accepts_sends(queue))
-    wait_for(lambda: node.status()["verdict"] == "well")
+    wait_for(lambda: node.status()["health"] == "healthy")
 
 
 def test_btrfs_is_named_as_unsupported(mount, make_node):

@@ -7,7 +7,6 @@ import pytest
 from squorum_tests.faults import ext4_image
 from squorum_tests.faults.ext4_image import Ext4Image
 from squorum_tests.faults.small_disk import fill_and_drain
-from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue
@@ -25,28 +24,19 @@ pytestmark = [
 
 
 @pytest.fixture
-def make_cluster_on_disks(tmp_path, make_cluster):
+def disks(tmp_path, sizes):
+    """Request it before the cluster, so that the nodes have stopped before it is unmounted."""
     with contextlib.ExitStack() as mounted:
-        clusters: list[Cluster] = []
-
-        def make(sizes: list[int]) -> Cluster:
-            images = [Ext4Image(tmp_path / f"disk{n}", size) for n, size in enumerate(sizes)]
-            disks = [mounted.enter_context(image) for image in images]
-            clusters.append(make_cluster(data_dirs=[disk.mount_point / "data" for disk in disks]))
-            clusters[-1].start()
-            return clusters[-1]
-
-        yield make
-        # The disks cannot be unmounted while a process lives on them.
-        for cluster in clusters:
-            cluster.kill(0, 1, 2)
+        images = [Ext4Image(tmp_path / f"disk{n}", size) for n, size in enumerate(sizes)]
+        yield [mounted.enter_context(image) for image in images]
 
 
 @pytest.mark.parametrize(
     "sizes", [long_variant([SMALL_BYTES] * 3), [SMALL_BYTES, LARGE_BYTES, LARGE_BYTES]]
 )
-def test_full_disks_refuse_sends_and_nothing_else(make_cluster_on_disks, figures, sizes):
-    cluster = make_cluster_on_disks(sizes)
+def test_full_disks_refuse_sends_and_nothing_else(disks, make_cluster, figures):
+    cluster = make_cluster(data_dirs=[disk.mount_point / "data" for disk in disks])
+    cluster.start()
     sqs = client.impatient_sqs(cluster.endpoints[1])
     queue = Queue(sqs, sqs.create_queue(QueueName="archive")["QueueUrl"])
     rounds = [fill_and_drain(cluster.endpoints, queue, f"round-{n}") for n in range(ROUNDS)]

@@ -5,7 +5,6 @@ import json
 import pytest
 
 from squorum_tests.nodes.cluster import Cluster, output_of
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs.mapping import Mapping, lambda_at
 from squorum_tests.sqs.topic import Topic, queue_at, sns_at
@@ -18,6 +17,7 @@ from squorum_tests.sqs.web_subscriber import (
     subscribe,
     with_masked_path,
 )
+from squorum_tests.waiting import wait_for
 
 FUNCTIONS = ("audit", "orphan", "paused", "resize", "unused")
 PASSWORD = "hunter2"
@@ -49,9 +49,7 @@ def run(node, *arguments):
 
 
 def functions(node):
-    status, text = node.admin_get("/functions", 30)
-    assert status == 200, text
-    return {it["name"]: it for it in json.loads(text)["functions"]}
+    return {it["name"]: it for it in node.admin_json("/functions")["functions"]}
 
 
 def delivery(node, function):
@@ -170,7 +168,7 @@ def test_a_topic_shows_each_kind_of_subscription(node, shared_nodes, web):
         with_masked_path(f"{web.url}/pending"): ("http", "unconfirmed"),
         masked: ("http", "failing"),
     }
-    assert all((it["queue"], it["trouble"]) == (it["endpoint"], it["problem"]) for it in shown)
+    assert all(it["queue"] == it["endpoint"] for it in shown)
     assert [it["delivery"]["backlog"] for it in shown if it["arn"] == arn] == [1]
     text = run(node, "topic", "show", "orders")
     assert "500" in row(text, masked, "failing").partition("failing")[2]

@@ -13,13 +13,13 @@ import pytest
 
 from squorum_tests.machines.machine import Stalls
 from squorum_tests.machines.network import host_address
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.programs.function import write_configuration
 from squorum_tests.reports.figures import Figures
 from squorum_tests.size import LONG, seed, size
 from squorum_tests.sqs.bulk import in_parallel, wait_until_empty
 from squorum_tests.sqs.mapping import PARTIAL_RESPONSES, Mapping, lambda_at
 from squorum_tests.sqs.topic import queue_at
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.flaky_function import Call, FlakyFunction, Verdict, check
 
 pytestmark = pytest.mark.timeout(1800)
@@ -144,7 +144,7 @@ class Campaign:
             found = sorted(it.started for it in calls if it.queue == queue and it.caller != victim)
             return found if found and found[-1] > watched else None
 
-        found = settled(starts, f"the calls for {queue} did not resume", 60)
+        found = wait_for(starts, f"the calls for {queue} to resume")
         return max(later - earlier for earlier, later in itertools.pairwise([began, *found]))
 
     def restart_runner(self) -> None:

@@ -9,9 +9,9 @@ import time
 import pytest
 
 from squorum_tests.nodes.node import Node
-from squorum_tests.programs.background import wait_for
 from squorum_tests.size import LONG, size
 from squorum_tests.sqs import client
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.continuity import Period, assert_none, check_exceptions, longest_gap
 from squorum_tests.workloads.probe import Attempt, SendProbe
 from squorum_tests.workloads.scenarios import (

@@ -1,25 +1,23 @@
 """One node hangs, or is cut off from the other nodes but not from its clients: in both directions, or
 in one alone."""
 
-import contextlib
-import threading
 import time
 
 import pytest
-from botocore.exceptions import BotoCoreError, ClientError
 
 from squorum_tests.faults.slow_disk import syncs_take
 from squorum_tests.sqs import client
+from squorum_tests.sqs.queue import Queue
 from squorum_tests.variants import long_variant
 from squorum_tests.workloads.probe import SendProbe
 from squorum_tests.workloads.scenarios import survive_hang
+from squorum_tests.workloads.traffic import Traffic
 
 pytestmark = pytest.mark.timeout(900)
 # A disk that takes half a minute for a sync ends its node.
 SUSPENDED_SECONDS = 33
 PAUSED_SECONDS = 1.2
 SYNC_SECONDS = 0.05
-SENDERS = 6
 
 
 @pytest.mark.long("the short form pauses nodes with `squorum chaos`")
@@ -36,6 +34,7 @@ def test_cut_off_node(cluster, index, cut, figures):
     survive_hang(cluster, index, getattr(cluster, cut), lambda _: cluster.heal(), figures)
 
 
+@pytest.mark.core
 def test_a_short_pause_of_all_nodes_fails_no_request(cluster):
     """Each node resumes without having heard from the others for longer than the liveness timeout."""
     url = client.sqs_of_users(cluster.endpoints[0]).create_queue(QueueName="paused")["QueueUrl"]
@@ -54,30 +53,16 @@ def test_a_short_pause_of_all_nodes_fails_no_request(cluster):
 def test_machine_is_suspended(cluster):
     """Syncs are under way when all nodes stop at once. None takes that for a disk that hangs."""
     queue = client.sqs(cluster.endpoints[0]).create_queue(QueueName="suspended")["QueueUrl"]
-    ending = threading.Event()
-
-    def send(endpoint: str) -> None:
-        sqs = client.sqs(endpoint)
-        while not ending.is_set():
-            with contextlib.suppress(BotoCoreError, ClientError):
-                sqs.send_message(QueueUrl=queue, MessageBody="x")
-
-    senders = [
-        threading.Thread(target=send, args=(cluster.endpoints[number % 3],), daemon=True)
-        for number in range(SENDERS)
-    ]
-    for sender in senders:
-        sender.start()
-    with syncs_take(SYNC_SECONDS, cluster.nodes):
-        time.sleep(1)
-        for index in range(3):
-            cluster.pause(index)
-        time.sleep(SUSPENDED_SECONDS)
-        for index in range(3):
-            cluster.resume(index)
-        time.sleep(1)
-    cluster.wait_until_well()
-    ending.set()
-    for sender in senders:
-        sender.join(60)
+    with Traffic([]) as traffic:
+        for endpoint in cluster.endpoints * 2:
+            traffic.repeat(Queue(client.sqs(endpoint), queue).send)
+        with syncs_take(SYNC_SECONDS, cluster.nodes):
+            time.sleep(1)
+            for index in range(3):
+                cluster.pause(index)
+            time.sleep(SUSPENDED_SECONDS)
+            for index in range(3):
+                cluster.resume(index)
+            time.sleep(1)
+        cluster.wait_until_well()
     assert all(node.is_running() for node in cluster.nodes)

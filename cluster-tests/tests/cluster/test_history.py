@@ -3,28 +3,35 @@
 import json
 import urllib.parse
 
-import pytest
-
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.sqs.topic import queue_at
+from squorum_tests.waiting import wait_for
 
 JOBS = f"/queues/{client.ACCOUNT}/jobs"
 
 
 def get(node, path, **parameters):
-    status, text = node.admin_get(f"{path}?{urllib.parse.urlencode(parameters)}", 30)
-    assert status == 200, text
-    return json.loads(text)
+    return node.admin_json(f"{path}?{urllib.parse.urlencode(parameters)}")
 
 
 def sent(node, path=JOBS):
     return sum(filter(None, get(node, f"{path}/history")["sent"]))
 
 
-def test_history_counts_all_nodes_and_survives_their_failures(make_cluster):
-    cluster = make_cluster()
-    cluster.start()
+def assert_metrics_add_up(nodes, messages):
+    def each(name, **labels):
+        return [node.metric(f"squorum_{name}", **labels) for node in nodes]
+
+    wait_for(lambda: sum(each("messages", state="visible")) == messages)
+    wait_for(lambda: max(each("oldest_message_age_seconds")) > 0)
+    wait_for(lambda: each("members_alive") == [3] * 3)
+    wait_for(lambda: [sum(each("group_leads"))] * 3 == each("group_has_leader"))
+    wait_for(lambda: each("group_replica_lag_entries") == [0] * 3)
+    wait_for(lambda: len(set(each("commands_applied"))) == 1)
+    assert messages < each("commands_applied")[0] <= sum(each("commands_proposed"))
+
+
+def test_history_and_metrics_count_all_nodes_and_survive_their_failures(cluster):
     cluster.wait_until_well()
     first, second, third = cluster.nodes
     queues = [queue_at(endpoint, "jobs") for endpoint in cluster.endpoints]
@@ -43,7 +50,12 @@ def test_history_counts_all_nodes_and_survives_their_failures(make_cluster):
     assert [(sent(node), sent(node, "")) for node in cluster.nodes] == [(6, 6)] * 3
     starts = {get(node, JOBS)["problems"][0]["since_ms"] for node in (first, second)}
 
+    wait_for(cluster.is_balanced)
+    assert_metrics_add_up(cluster.nodes, 6)
+    changes = first.metric("squorum_group_leader_changes")
     cluster.kill(2)
+    wait_for(lambda: first.metric("squorum_members_alive") == 2)
+    wait_for(lambda: first.metric("squorum_group_leader_changes") > changes)
     cluster.start_node(2)
     wait_for(lambda: sent(third) == 6)
     wait_for(lambda: get(third, JOBS)["problems"][0]["since_ms"] in starts)
@@ -71,8 +83,5 @@ def test_queues_are_searched_sorted_and_paged(own_node):
     assert names(offset=4) == names(problems="true") == names(search="é" * 99) == []
     page = get(own_node, "/queues", search="order", limit=1)
     assert (page["queue_count"], page["totals"]["visible"]) == (3, 5)
-
-
-@pytest.mark.parametrize("query", ["offset=-1", "trends=yes", "trends=true&limit=1001", "page=2"])
-def test_invalid_list_parameters_are_rejected(node, query):
-    assert node.admin_get(f"/queues?{query}", 30)[0] == 400
+    for query in ("offset=-1", "trends=yes", "trends=true&limit=1001", "page=2"):
+        assert own_node.admin_get(f"/queues?{query}", 30)[0] == 400

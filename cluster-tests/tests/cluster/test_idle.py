@@ -12,7 +12,7 @@ QUEUES = size(200, 2000)
 # which may be eleven seconds apart.
 QUIET_SECONDS = size(3, 15)
 QUIET_DEADLINE_SECONDS = 300.0
-MEASURED_SECONDS = size(10, 60)
+MEASURED_SECONDS = 60
 CORE_SHARE_MAX = 0.05
 SHARDS = [8, 16, 64] if LONG else [8]
 
@@ -39,6 +39,9 @@ def test_idle_cpu(make_cluster, shards, figures):
     for number in range(QUEUES):
         sqs.create_queue(QueueName=f"idle{number}")
     figures.note(idle_after_seconds=round(wait_until_idle(cluster), 1))
+    if not LONG:
+        return
+
     before = [node.cpu_seconds() for node in cluster.nodes]
     began = time.monotonic()
     time.sleep(MEASURED_SECONDS)
@@ -50,5 +53,5 @@ def test_idle_cpu(make_cluster, shards, figures):
         queues=QUEUES,
         core_percent_of_each_node=[round(100 * share, 2) for share in shares],
     )
-    if LONG and shards == 8:
+    if shards == 8:
         assert max(shares) <= CORE_SHARE_MAX

@@ -7,6 +7,7 @@ from squorum_tests.workloads.scenarios import survive_kills_in_turn, survive_los
 pytestmark = pytest.mark.timeout(900)
 
 
+@pytest.mark.core
 def test_each_node_in_turn(cluster, figures):
     survive_kills_in_turn(cluster, figures)
 

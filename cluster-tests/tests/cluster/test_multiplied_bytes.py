@@ -19,7 +19,6 @@ from squorum_tests.faults.full_disk import REFUSED_SECONDS, fill, seconds_until_
 from squorum_tests.machines import control_group
 from squorum_tests.machines.control_group import MemoryLimit
 from squorum_tests.nodes.released import RELEASES
-from squorum_tests.programs.background import wait_for
 from squorum_tests.size import size
 from squorum_tests.sqs.bulk import (
     Burial,
@@ -36,6 +35,7 @@ from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.schedule import Group, at, scheduler_at
 from squorum_tests.sqs.topic import RAW, Topic, queue_at, sns_at
 from squorum_tests.variants import long_variant
+from squorum_tests.waiting import wait_for
 
 MIB = 1 << 20
 RUNS = size(1, 20)
@@ -156,6 +156,7 @@ def test_publishes_are_throttled_before_their_copies_fill_the_disk(start_nodes, 
     assert_serving(nodes)
 
 
+@pytest.mark.released_binary
 @pytest.mark.long("the release needs a minute to overfill a disk of 2 GiB")
 @pytest.mark.parametrize("start_nodes", range(3), indirect=True, ids="run{}".format)
 @pytest.mark.parametrize("deleted_percent", [0, 90])

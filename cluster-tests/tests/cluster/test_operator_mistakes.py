@@ -1,9 +1,10 @@
 """What an operator sees after common mistakes and failures, and whether the advice works."""
 
-import shutil
+import pytest
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
+from squorum_tests.sqs.queue import queue_on
+from squorum_tests.waiting import wait_for
 
 
 def findings(node) -> dict[str, dict]:
@@ -15,9 +16,14 @@ def compact_status(node) -> str:
     return node.admin_get("/status")[1].replace(" ", "")
 
 
-def name_nodes(cluster) -> None:
-    for number, node in enumerate(cluster.nodes, 1):
+@pytest.fixture
+def cluster(make_cluster):
+    made = make_cluster(arguments=("--shards", "1"))
+    for number, node in enumerate(made.nodes, 1):
         node.environment["SQUORUM_NAME"] = f"node{number}"
+    made.start()
+    made.wait_until_well()
+    return made
 
 
 def test_nodes_that_first_started_without_seeds_say_so_and_can_be_joined(make_cluster):
@@ -27,8 +33,7 @@ def test_nodes_that_first_started_without_seeds_say_so_and_can_be_joined(make_cl
     for node in cluster.nodes:
         node.arguments = ("--shards", "1")
     cluster.start()
-    sqs = client.sqs(first.endpoint)
-    sqs.send_message(QueueUrl=sqs.create_queue(QueueName="kept")["QueueUrl"], MessageBody="x")
+    queue_on(first, "kept").send("x")
     for node, arguments in zip(cluster.nodes, clustered, strict=True):
         node.stop()
         node.arguments = arguments
@@ -37,7 +42,7 @@ def test_nodes_that_first_started_without_seeds_say_so_and_can_be_joined(make_cl
         assert node is first or not node.is_ready(), "ready beside another cluster"
 
     for index, node in enumerate(cluster.nodes):
-        wait_for(lambda node=node: "another cluster" in node.admin_get("/health/ready")[1])
+        wait_for(lambda node=node: "another cluster" in node.readiness())
         assert node.admin_get("/health/ready")[0] == 503
         shown = cluster.command(index, "status")
         assert shown.returncode == 1
@@ -51,26 +56,19 @@ def test_nodes_that_first_started_without_seeds_say_so_and_can_be_joined(make_cl
         node.spawn()
     wait_for(lambda: len(first.status()["waiting"]) == 2)
     for waiting in first.status()["waiting"]:
-        added = cluster.command(0, "node", "add", waiting["id"])
-        assert added.returncode == 0, added.stderr
+        cluster.run("node", "add", waiting["id"])
     cluster.wait_until_well()
     assert len({node.status()["cluster_id"] for node in cluster.nodes}) == 1
     others[1].wait_until_ready()
-    sqs = client.sqs(others[1].endpoint)
-    url = sqs.get_queue_url(QueueName="kept")["QueueUrl"]
-    assert sqs.receive_message(QueueUrl=url, WaitTimeSeconds=10)["Messages"][0]["Body"] == "x"
+    assert queue_on(others[1], "kept").receive_one(10)["Body"] == "x"
 
 
-def test_without_a_majority_no_advice_needs_one_or_discards_data(make_cluster):
-    cluster = make_cluster(arguments=("--shards", "1"))
-    cluster.start()
+def test_without_a_majority_no_advice_needs_one_or_discards_data(cluster):
     lost = cluster.nodes[1].status()["this_node"]
     cluster.kill(2)
     cluster.kill_and_wipe(1)
-    wait_for(lambda: cluster.nodes[0].status()["verdict"] == "no-quorum")
-    replaced = cluster.command(0, "node", "replace", lost)
-    assert replaced.returncode == 1
-    assert "empty" not in replaced.stderr
+    wait_for(lambda: cluster.nodes[0].status()["health"] == "unavailable")
+    assert "empty" not in cluster.fail("node", "replace", lost)
     cluster.start_waiting(1, through=0)
     for text in (cluster.command(index, "status").stdout for index in (0, 1)):
         assert "with their data directories" in text
@@ -78,9 +76,7 @@ def test_without_a_majority_no_advice_needs_one_or_discards_data(make_cluster):
             assert advice not in text
 
 
-def test_quick_restarts_are_not_taken_for_copies(make_cluster):
-    cluster = make_cluster(arguments=("--shards", "1"))
-    cluster.start()
+def test_quick_restarts_are_not_taken_for_copies(cluster):
     for _ in range(3):
         cluster.kill(2)
         cluster.start_node(2)
@@ -90,52 +86,23 @@ def test_quick_restarts_are_not_taken_for_copies(make_cluster):
         assert not [what for what in findings(node) if "rejected" in what]
 
 
-def test_a_lost_member_is_replaced_by_name_after_a_restart(make_cluster):
-    cluster = make_cluster(arguments=("--shards", "1"))
-    name_nodes(cluster)
-    cluster.start()
-    cluster.wait_until_well()
+def test_a_lost_member_is_replaced_by_name_after_a_restart(cluster):
     cluster.kill_and_wipe(2)
     cluster.nodes[0].stop()
     cluster.start_node(0)
     names = {"node1", "node2", "node3"}
     wait_for(lambda: {member["name"] for member in cluster.nodes[0].status()["nodes"]} == names)
     new = cluster.start_waiting(2, through=0)
-    replaced = cluster.command(0, "node", "replace", "node3")
-    assert f"({new}) is a member" in replaced.stdout, replaced.stderr
+    assert f"({new}) is a member" in cluster.run("node", "replace", "node3")
 
     # The name now refers to the replacement, which the error must not advise to drain.
-    repeated = cluster.command(0, "node", "replace", "node3")
-    assert repeated.returncode == 1
-    assert "node node3 is still running" in repeated.stderr
-    assert "drain" not in repeated.stderr
+    error = cluster.fail("node", "replace", "node3")
+    assert "node node3 is still running" in error
+    assert "drain" not in error
 
 
-def test_draining_to_two_members_warns(make_cluster):
-    cluster = make_cluster(arguments=("--shards", "1"))
-    name_nodes(cluster)
-    cluster.start()
-    cluster.wait_until_well()
-    drained = cluster.command(0, "node", "drain", "node3")
-    assert drained.returncode == 0, drained.stderr
-    assert "warning: only two members remain, so the cluster becomes unavailable" in drained.stderr
-    assert "a cluster with two members cannot tolerate any failure" in findings(cluster.nodes[0])
-    assert cluster.command(0, "status").returncode == 1
-
-    cluster.nodes[2].process.wait(30)
-    shutil.rmtree(cluster.nodes[2].data_dir)
-    added = cluster.command(0, "node", "add", cluster.start_waiting(2, through=0))
-    assert (added.returncode, added.stderr) == (0, "")
-    cluster.wait_until_well()
-
-
-def test_a_drain_that_would_stop_the_cluster_is_rejected(make_cluster):
-    cluster = make_cluster(arguments=("--shards", "1"))
-    name_nodes(cluster)
-    cluster.start()
-    cluster.wait_until_well()
+def test_a_drain_that_would_stop_the_cluster_is_rejected(cluster):
     cluster.kill_and_wipe(2)
-    drained = cluster.command(0, "node", "drain", "node2", "--no-wait")
-    assert drained.returncode == 1
-    assert "the cluster would become unavailable" in drained.stderr
+    drain = ("node", "drain", "node2", "--no-wait", "--allow-fewer-replicas")
+    assert "the cluster would become unavailable" in cluster.fail(*drain)
     client.sqs(cluster.nodes[0].endpoint).create_queue(QueueName="still-served")

@@ -10,8 +10,9 @@ import time
 import pytest
 
 from squorum_tests.nodes.node import Node, binary
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
+from squorum_tests.sqs.topic import queue_at
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.probe import SendProbe
 
 QUEUE = "output"
@@ -46,10 +47,9 @@ class Reader:
 
 def sends_go_on(cluster, through: int) -> None:
     """Also those to shards that nobody led for a moment."""
-    sqs = client.sqs_of_users(cluster.endpoints[through])
-    url = sqs.create_queue(QueueName=QUEUE)["QueueUrl"]
-    for number in range(SENDS):
-        sqs.send_message(QueueUrl=url, MessageBody=str(number))
+    queue = queue_at(cluster.endpoints[through], QUEUE)
+    for _ in range(SENDS):
+        queue.send()
 
 
 def lines_lost(nodes: list[Node]) -> bool:

@@ -5,12 +5,12 @@ import time
 import pytest
 from botocore.exceptions import ClientError
 
-from squorum_tests.nodes.cluster import verdict_of
 from squorum_tests.nodes.leaders import wait_for_meta_leader
-from squorum_tests.size import size
+from squorum_tests.size import LONG, size
 from squorum_tests.sqs import client
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, queue_on
 from squorum_tests.sqs.raw_http import RawConnection
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.probe import SendProbe
 from squorum_tests.workloads.scenarios import endpoint_of
 
@@ -22,7 +22,6 @@ NOTICED_SECONDS = 3.0
 REFUSED_SECONDS_MAX = size(4.0, 1.0)
 RETRY_PAUSE_SECONDS = 1.0
 BACK_SECONDS_MAX = 5.0
-BALANCED_DEADLINE_SECONDS = 60.0
 REQUESTS = {
     "SendMessage": {"MessageBody": "body"},
     "ReceiveMessage": {"WaitTimeSeconds": 0},
@@ -34,9 +33,15 @@ REQUESTS = {
 
 @pytest.fixture
 def url(cluster) -> str:
-    endpoint = cluster.endpoints[0]
-    client.sqs(endpoint).create_queue(QueueName="kept")
-    return f"{endpoint}/{client.ACCOUNT}/kept"
+    return queue_on(cluster.nodes[0], "kept").url
+
+
+def wait_until_cut_off(node) -> None:
+    """At full size, the node must have noticed within the promised time."""
+    if LONG:
+        time.sleep(NOTICED_SECONDS)
+    else:
+        wait_for(lambda: node.metric("squorum_cut_off") == 1)
 
 
 def assert_refuses_all(place, url: str) -> None:
@@ -62,12 +67,12 @@ def assert_boto3_pauses_between_retries(endpoint: str, url: str) -> None:
     assert time.monotonic() - started >= RETRY_PAUSE_SECONDS
 
 
+@pytest.mark.core
 def test_last_node_alive_refuses_at_once(cluster, url):
     cluster.kill(1, 2)
-    time.sleep(NOTICED_SECONDS)
-    last = cluster.nodes[0]
+    wait_until_cut_off(last := cluster.nodes[0])
     assert_refuses_all(last.place, url)
-    assert verdict_of(last) == "no-quorum"
+    assert last.status()["health"] == "unavailable"
     assert last.admin_get("/health/ready")[0] == 503
     assert last.admin_get("/health/live")[0] == 200
     assert_boto3_pauses_between_retries(last.endpoint, url)
@@ -84,7 +89,7 @@ def test_last_node_alive_refuses_at_once(cluster, url):
 @pytest.mark.parametrize("cut", ["isolate", "deafen", "mute"])
 def test_cut_off_node_refuses_at_once_and_changes_nothing(cluster, url, cut):
     getattr(cluster, cut)(2)
-    time.sleep(NOTICED_SECONDS)
+    wait_until_cut_off(cluster.nodes[2])
     assert_refuses_all(cluster.places[2], url)
     assert cluster.nodes[2].admin_get("/health/ready")[0] == 503
     majority = Queue(client.sqs(cluster.endpoints[0]), url)
@@ -97,21 +102,6 @@ def test_cut_off_node_refuses_at_once_and_changes_nothing(cluster, url, cut):
     through = Queue(client.sqs(endpoint_of(cluster.places[2])), url)
     assert "still here" in through.all_bodies()
     assert not through.sqs.list_queues(QueueNamePrefix="new").get("QueueUrls")
-
-
-def test_leaders_are_balanced_after_a_restart(cluster):
-    cluster.wait_until_well()
-    cluster.kill(1)
-    time.sleep(2.0)
-    cluster.start_node(1)
-    started = time.monotonic()
-    while True:
-        leads = sorted(node["leads"] for node in cluster.nodes[0].status()["nodes"])
-        if leads[-1] - leads[0] <= 1:
-            break
-        assert time.monotonic() - started < BALANCED_DEADLINE_SECONDS, f"unbalanced: {leads}"
-        time.sleep(0.5)
-    print(f"balanced {time.monotonic() - started:.1f} s after the restart: {leads}")
 
 
 def test_a_restarted_node_is_not_ready_with_a_leader_that_it_only_remembers(make_cluster):

@@ -14,7 +14,7 @@ from botocore.exceptions import BotoCoreError
 from squorum_tests.nodes.leaders import wait_for_leader
 from squorum_tests.size import LONG, seed, size
 from squorum_tests.sqs import client
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, queue_on
 
 KILLS = size(4, 40)
 # Kills fall within this many times what a receive takes.
@@ -33,10 +33,9 @@ def randomness(figures):
 
 @pytest.fixture
 def name(cluster) -> str:
-    sqs = client.sqs_of_users(cluster.endpoints[0])
-    attributes = {"FifoQueue": "true", "VisibilityTimeout": "600"}
-    sqs.create_queue(QueueName="attempts.fifo", Attributes=attributes)
-    return "attempts.fifo"
+    return queue_on(
+        cluster.nodes[0], "attempts.fifo", FifoQueue="true", VisibilityTimeout="600"
+    ).name
 
 
 def through(cluster, index: int, name: str) -> Queue:
@@ -75,12 +74,7 @@ def send_group(queue: Queue) -> None:
 
 
 def kill_later(cluster, index: int, delay_seconds: float) -> threading.Thread:
-    def kill():
-        time.sleep(delay_seconds)
-        cluster.kill(index)
-
-    killer = threading.Thread(target=kill, daemon=True)
-    killer.start()
+    (killer := threading.Timer(delay_seconds, cluster.kill, [index])).start()
     return killer
 
 

@@ -11,6 +11,7 @@ from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import drain, send_all, tag_of
 from squorum_tests.variants import long_variant
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import (
     Pair,
     arn,
@@ -71,11 +72,7 @@ class Filled:
         return task
 
     def wait_until(self, reached) -> dict:
-        deadline = time.monotonic() + TASK_DEADLINE_SECONDS
-        while not reached(task := self.task()):
-            assert time.monotonic() < deadline, f"the task does not get on: {task}"
-            time.sleep(0.1)
-        return task
+        return wait_for(self.task, until=reached, seconds=TASK_DEADLINE_SECONDS)
 
     def wait_until_moved(self, count: int) -> dict:
         return self.wait_until(

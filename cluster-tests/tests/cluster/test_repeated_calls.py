@@ -3,6 +3,8 @@
 import itertools
 import uuid
 
+import pytest
+
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import refused
 from squorum_tests.sqs.raw_http import Answer, RawConnection
@@ -33,6 +35,7 @@ class Call:
         return next(answer for answer in answers if answer.status != 503)
 
 
+@pytest.mark.core
 def test_a_repeated_call_has_the_outcome_of_the_first_try(cluster):
     sqs = client.sqs(cluster.endpoints[1], attempts=10)
     dead, gone = make(sqs, "dead"), make(sqs, "gone")

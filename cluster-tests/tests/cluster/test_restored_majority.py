@@ -12,9 +12,8 @@ import pytest
 
 from squorum_tests.backup.repository import Directory
 from squorum_tests.nodes.replicas import wait_until_equal
-from squorum_tests.programs.background import wait_for
-from squorum_tests.sqs import client
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.topic import queue_at
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(300)
 
@@ -24,23 +23,14 @@ SMALL_LOG = ("--checkpoint-mib", "1", "--log-retention-mib", "1")
 VARIANT = pytest.mark.long("each variant restarts a cluster several times")
 
 
-def queue_at(node) -> Queue:
-    sqs = client.sqs_of_users(node.endpoint)
-    return Queue(sqs, sqs.create_queue(QueueName="orders")["QueueUrl"])
-
-
 def send(node, count: int, body: str = "body") -> None:
-    queue = queue_at(node)
+    queue = queue_at(node.endpoint, "orders")
     for _ in range(count):
         queue.send(body)
 
 
 def count_at(node) -> int:
-    return queue_at(node).counters()[0]
-
-
-def reason(node) -> str:
-    return node.admin_get("/health/ready")[1]
+    return queue_at(node.endpoint, "orders").counters()[0]
 
 
 def start(cluster, *indexes: int) -> None:
@@ -111,11 +101,11 @@ def continue_without_newer(cluster, order=RESTORED) -> None:
 def assert_stops(cluster) -> None:
     """Waits until the newer node stops, and checks what it and the other nodes report."""
     newer = cluster.nodes[NEWER]
-    wait_for(lambda: STOPPED in reason(newer) or newer.is_ready() or not newer.is_running())
+    wait_for(lambda: STOPPED in newer.readiness() or newer.is_ready() or not newer.is_running())
     assert not newer.is_ready(), f"the node serves {count_at(newer)} messages"
-    assert STOPPED in reason(newer), newer.log_tail()
+    assert STOPPED in newer.readiness(), newer.log_tail()
     newer.wait_for_log("squorum backup salvage")
-    for text in (reason(newer), newer.log_path.read_text()):
+    for text in (newer.readiness(), newer.log_path.read_text()):
         assert "squorum backup salvage DATA_DIR --to TARGET" in text
         assert "squorum node replace" in text
     other = cluster.nodes[0]
@@ -156,7 +146,7 @@ def test_the_newer_node_is_elected_if_it_is_running_in_time(make_cluster):
     cluster = stopped_with_old_majority(make_cluster)
     newer = cluster.nodes[NEWER]
     newer.spawn()
-    wait_for(lambda: "majority" in reason(newer))
+    wait_for(lambda: "majority" in newer.readiness())
     for index in RESTORED:
         cluster.nodes[index].spawn()
     newer.wait_until_ready()
@@ -175,7 +165,7 @@ def test_every_start_order(make_cluster, order):
     else:
         start(cluster, *order[:2])
         last.spawn()
-        wait_for(lambda: "rejected this node" in reason(last))
+        wait_for(lambda: "rejected this node" in last.readiness())
         assert count_at(cluster.nodes[NEWER]) == 150
 
 
@@ -184,7 +174,7 @@ def test_all_nodes_start_together(make_cluster):
     cluster = stopped_with_old_majority(make_cluster)
     cluster.spawn()
     newer = cluster.nodes[NEWER]
-    wait_for(lambda: newer.is_ready() or STOPPED in reason(newer))
+    wait_for(lambda: newer.is_ready() or STOPPED in newer.readiness())
     if newer.is_ready():
         assert count_at(newer) == 150
     else:
@@ -229,7 +219,7 @@ def test_the_newer_node_was_only_paused(make_cluster):
     start(cluster, *RESTORED)
     send(cluster.nodes[0], 80)
     cluster.resume(NEWER)
-    wait_for(lambda: STOPPED in reason(cluster.nodes[NEWER]))
+    wait_for(lambda: STOPPED in cluster.nodes[NEWER].readiness())
     assert_stops(cluster)
     assert_newer_data_is_intact(cluster)
 
@@ -244,7 +234,6 @@ def test_the_loss_is_accepted_by_replacing_the_node(make_cluster):
     (lost,) = (node["id"] for node in status["nodes"] if node["state"] != "alive")
     cluster.kill_and_wipe(NEWER)
     cluster.start_waiting(NEWER, through=0)
-    replaced = cluster.command(0, "node", "replace", lost)
-    assert replaced.returncode == 0, replaced.stderr
+    cluster.run("node", "replace", lost)
     cluster.wait_until_well()
     assert count_at(cluster.nodes[NEWER]) == 105

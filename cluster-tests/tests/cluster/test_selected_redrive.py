@@ -9,12 +9,13 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from squorum_tests.nodes.leaders import settled, wait_for_leader
+from squorum_tests.nodes.leaders import wait_for_leader
 from squorum_tests.size import seed, size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import send_all, tag_of
 from squorum_tests.sqs.selected import Browser, outcomes_in
 from squorum_tests.variants import long_variant
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import (
     bury_all,
     kill_and_start,
@@ -87,11 +88,9 @@ def redrive_during_kills(cluster, pair, groups: list[list[dict]], run_seed: int)
         try:
             for kill in range(KILLS):
                 leader = wait_for_leader(cluster, (pair.dead, pair.source)[kill % 2].name)
-                before = len(redrive.outcomes)
+                goal = len(redrive.outcomes) + 2 * BATCH
                 redrive.permits.release(batches // KILLS)
-                deadline = time.monotonic() + DEADLINE_SECONDS
-                while len(redrive.outcomes) < before + 2 * BATCH and time.monotonic() < deadline:
-                    time.sleep(0.001)
+                wait_for(lambda goal=goal: len(redrive.outcomes) >= goal, interval=0.001)
                 kill_and_start(cluster, leader)
         finally:
             redrive.permits.release(batches + OPERATORS)
@@ -158,8 +157,8 @@ def test_nothing_is_lost_if_the_destination_is_deleted(own_node):
             assert browser.post("redrive", selected, destination=arn)[0] in (200, 404)
             deleted.result()
 
-        def is_complete(sent=sent) -> bool | None:
+        def is_complete(sent=sent) -> bool:
             discarded = own_node.metric("squorum_messages_discarded", reason="queue_deleted")
-            return discarded + jobs.counters()[0] == sent or None
+            return discarded + jobs.counters()[0] == sent
 
-        settled(is_complete, "a message is neither in its source nor counted as discarded")
+        wait_for(is_complete, "each message to be in its source or counted as discarded")

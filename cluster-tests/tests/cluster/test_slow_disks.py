@@ -11,6 +11,7 @@ import pytest
 from squorum_tests.faults.slow_disk import syncs_take
 from squorum_tests.nodes.node import Node
 from squorum_tests.size import LONG, seed, size
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.profile import Profile
 from squorum_tests.workloads.workload import judge, running
 
@@ -49,8 +50,7 @@ def cluster(make_cluster):
 @pytest.mark.parametrize("slow_nodes", SLOW_NODES)
 @pytest.mark.parametrize("sync_milliseconds", SYNC_MILLISECONDS)
 def test_death_of_a_leader(cluster, figures, sync_milliseconds, slow_nodes):
-    while not has_preferred_leaders(cluster.nodes[0]):
-        time.sleep(POLL_SECONDS)
+    wait_for(lambda: cluster.is_balanced() and has_preferred_leaders(cluster.nodes[0]))
     # The last one is slow only if all are.
     asked, dying = cluster.nodes[0], 2
     dead = cluster.nodes[dying].status()["this_node"]
@@ -89,20 +89,17 @@ def test_sudden_slowness_costs_one_election_per_transfer(cluster, sync_milliseco
     with running(asked.endpoint, profiles, seed()) as workloads:
         with syncs_take(sync_milliseconds / 1000, cluster.nodes[:slow_nodes]):
             before = terms_of(asked)
-            deadline = time.monotonic() + 2 * ELECTED_SECONDS_MAX
-            while not has_preferred_leaders(asked):
-                assert time.monotonic() < deadline, asked.status()["groups"]
-                time.sleep(10 * POLL_SECONDS)
+            wait_for(lambda: has_preferred_leaders(asked), seconds=2 * ELECTED_SECONDS_MAX)
             elections = {name: term - before[name] for name, term in terms_of(asked).items()}
         judge(workloads, acked_min=5)
     assert max(elections.values()) <= 1, elections
 
 
 def has_preferred_leaders(node: Node) -> bool:
-    """Whether no more transfers are due: the groups go round the members in the order of their ids."""
-    status = node.status()
-    members = itertools.cycle(member["id"] for member in status["nodes"])
-    return all(group["leader"] == next(members) for group in status["groups"])
+    """Returns whether every group has a leader, and no more transfers are due."""
+    plan, groups = node.admin_json("/rebalance"), node.status()["groups"]
+    is_placed = plan["is_balanced"] and plan["pending_leader_transfers"] == 0
+    return is_placed and all(group["leader"] for group in groups)
 
 
 def terms_of(node: Node) -> dict[str, int]:
@@ -123,7 +120,8 @@ def handovers(groups: list[dict], impaired: str | None) -> Counter[str]:
 def seconds_until_led(node: Node, dead: str) -> float:
     """Until every group has a leader that is not dead."""
     began = time.monotonic()
-    while {None, dead} & {group["leader"] for group in node.status()["groups"]}:
-        assert time.monotonic() < began + ELECTED_SECONDS_MAX, node.status()["groups"]
-        time.sleep(POLL_SECONDS)
+    wait_for(
+        lambda: {None, dead}.isdisjoint(group["leader"] for group in node.status()["groups"]),
+        interval=POLL_SECONDS,
+    )
     return time.monotonic() - began

@@ -4,20 +4,16 @@ The tests count receives instead of measuring time, and compare the count with t
 docs/concepts/queue-types.md.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
 import pytest
 
-from squorum_tests.nodes.cluster import NODES, Cluster, on_loopback, started
-from squorum_tests.nodes.leaders import settled, wait_for_leaders
-from squorum_tests.nodes.node import Node
-from squorum_tests.programs.background import wait_for
+from squorum_tests.nodes.cluster import NODES, Cluster
+from squorum_tests.nodes.leaders import wait_for_leaders
 from squorum_tests.sqs import client, overflow
 from squorum_tests.sqs.bulk import send_all, tag_of
 from squorum_tests.sqs.queue import Queue
-
-# The `node` fixture checks the logs of the shared nodes after each test.
-pytestmark = pytest.mark.usefixtures("node")
+from squorum_tests.waiting import wait_for
 
 BATCH = 10
 BACKLOG = 50
@@ -30,28 +26,17 @@ TURNS_MAX = 3
 
 
 @pytest.fixture(scope="module")
-def shared_cluster(tmp_path_factory) -> Iterator[Cluster]:
-    cluster = on_loopback(tmp_path_factory.mktemp("starvation"), ("--shards", str(NODES)))
-    with started(*cluster.nodes):
-        wait_for(cluster.is_balanced)
-        yield cluster
-
-
-@pytest.fixture(scope="module")
-def shared_nodes(shared_cluster) -> list[Node]:
-    return shared_cluster.nodes
+def node_arguments():
+    return ("--shards", str(NODES))
 
 
 def create_queue(cluster: Cluster, name: str) -> tuple[Queue, int]:
     """Returns a client that uses the leader of the queue's first partition, and that node's index."""
+    wait_for(cluster.is_balanced)
     sqs = client.sqs_of_users(cluster.endpoints[0])
     url = sqs.create_queue(QueueName=name, Attributes={"VisibilityTimeout": "3600"})["QueueUrl"]
 
-    def first_leader() -> int | None:
-        leaders = wait_for_leaders(cluster, name)
-        return leaders[0] if len(set(leaders)) > 1 else None
-
-    gateway = settled(first_leader, f"one node leads every partition of {name}")
+    gateway, *_ = wait_for(lambda: wait_for_leaders(cluster, name), until=lambda it: len({*it}) > 1)
     return Queue(client.sqs_of_users(cluster.endpoints[gateway]), url), gateway
 
 
@@ -75,24 +60,24 @@ def consume(
         between()
 
 
-def test_old_messages_are_received_despite_a_local_backlog(shared_cluster):
-    queue, gateway = create_queue(shared_cluster, "local")
-    old = send_old(shared_cluster, queue, gateway)
-    send_all(shared_cluster.endpoints[gateway], queue, map(str, range(BACKLOG)))
+def test_old_messages_are_received_despite_a_local_backlog(three):
+    queue, gateway = create_queue(three, "local")
+    old = send_old(three, queue, gateway)
+    send_all(three.endpoints[gateway], queue, map(str, range(BACKLOG)))
     consume(queue, old, TURN_RECEIVES, wait=1)
 
 
-def test_polls_of_another_queue_do_not_use_up_the_turns(shared_cluster):
-    queue, gateway = create_queue(shared_cluster, "interleaved")
+def test_polls_of_another_queue_do_not_use_up_the_turns(three):
+    queue, gateway = create_queue(three, "interleaved")
     other = Queue(queue.sqs, queue.sqs.create_queue(QueueName="other")["QueueUrl"])
-    old = send_old(shared_cluster, queue, gateway)
-    send_all(shared_cluster.endpoints[gateway], queue, map(str, range(BACKLOG)))
+    old = send_old(three, queue, gateway)
+    send_all(three.endpoints[gateway], queue, map(str, range(BACKLOG)))
     consume(queue, old, TURN_RECEIVES, wait=0, between=other.receive)
 
 
 @pytest.mark.long("takes hundreds of receives, and the simulation covers the same case")
-def test_old_messages_of_a_noisy_tenant_are_received(shared_cluster):
-    queue, gateway = create_queue(shared_cluster, "noisy")
-    old = send_old(shared_cluster, queue, gateway, MessageGroupId="noisy")
-    send_all(shared_cluster.endpoints[gateway], queue, map(str, range(BACKLOG)))
+def test_old_messages_of_a_noisy_tenant_are_received(three):
+    queue, gateway = create_queue(three, "noisy")
+    old = send_old(three, queue, gateway, MessageGroupId="noisy")
+    send_all(three.endpoints[gateway], queue, map(str, range(BACKLOG)))
     consume(queue, old, NOISY_TURN_RECEIVES, wait=1)

@@ -6,8 +6,8 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from squorum_tests.nodes.node import ADMIN_DEADLINE_SECONDS, Node
-from squorum_tests.programs.background import wait_for
 from squorum_tests.size import size
+from squorum_tests.waiting import wait_for
 
 WAIT_SECONDS = 1.0
 # From this many terms on, a group may count as unstable, and is then reported without a wait.

@@ -3,7 +3,6 @@
 import itertools
 import json
 import threading
-import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
@@ -12,7 +11,6 @@ from botocore.exceptions import ClientError
 
 from squorum_tests.nodes.leaders import wait_for_meta_leader
 from squorum_tests.nodes.replicas import wait_until_equal
-from squorum_tests.programs.background import wait_for
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import handles, in_parallel
@@ -20,6 +18,8 @@ from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.raw_http import RawConnection
 from squorum_tests.sqs.topic import RAW, Topic, queue_arn, queue_at, sns_at, typed
 from squorum_tests.variants import long_variant
+from squorum_tests.waiting import wait_for
+from squorum_tests.workloads.dead_letters import wait_until_arrived
 from squorum_tests.workloads.scenarios import one_name
 
 pytestmark = pytest.mark.timeout(3600)
@@ -109,8 +109,10 @@ class Publishers:
             one.result()
 
     def wait_for(self, count: int) -> None:
-        while len(self.answered) < count and not any(one.done() for one in self._running):
-            time.sleep(0.05)
+        def is_done() -> bool:
+            return len(self.answered) >= count or any(one.done() for one in self._running)
+
+        wait_for(is_done, f"{count} acknowledged messages", seconds=3600)
 
     def _run(self, group: str) -> None:
         numbers = itertools.count()
@@ -154,9 +156,7 @@ def drain(cluster, queue: Queue) -> list[tuple[str, tuple[str, int]]]:
 def wait_until_nothing_is_on_its_way(cluster) -> None:
     cluster.wait_until_well()
     wait_for(cluster.is_balanced)
-    wait_for(
-        lambda: sum(node.metric("squorum_messages_in_transfer") for node in cluster.nodes) == 0
-    )
+    wait_until_arrived(cluster)
 
 
 @pytest.mark.sns("11.10")

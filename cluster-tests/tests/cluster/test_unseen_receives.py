@@ -8,12 +8,12 @@ import pytest
 
 from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.leaders import wait_for_leader
-from squorum_tests.programs.background import wait_for
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.raw_http import RawConnection, request_bytes
 from squorum_tests.variants import long_variant
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import Pair, make
 
 MESSAGES = 40

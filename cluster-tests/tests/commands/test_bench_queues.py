@@ -27,6 +27,7 @@ def test_a_queue_with_real_messages_is_refused_and_untouched(shell, queue, mode)
     assert orders.name in json.loads(error)["error"]
 
 
+@pytest.mark.core
 def test_the_messages_of_an_earlier_run_can_be_drained(shell, queue):
     own = queue(RedrivePolicy=redrive_policy(queue()))
     assert shell.json("bench", "send", "--queue", own.name, *SMALL)["sent"] == 20

@@ -2,17 +2,10 @@
 
 import json
 import shlex
-import time
 from urllib.parse import quote
 
 from squorum_tests.sqs.queue import Queue
-
-
-def wait_for(queue: Queue, visible: int) -> None:
-    deadline = time.monotonic() + 60
-    while queue.counters() != (visible, 0, 0):
-        assert time.monotonic() < deadline, queue.counters()
-        time.sleep(0.05)
+from squorum_tests.waiting import wait_for
 
 
 def fail(source: Queue, dead: Queue, error: str, count: int) -> None:
@@ -31,10 +24,7 @@ def fail(source: Queue, dead: Queue, error: str, count: int) -> None:
             source.change(source.receive_one(), 0)
     finally:
         source.sqs.meta.events.unregister(event, report)
-    deadline = time.monotonic() + 60
-    while dead.counters()[0] < expected:
-        assert time.monotonic() < deadline
-        source.receive()
+    wait_for(lambda: not source.receive() and dead.counters()[0] >= expected)
 
 
 def test_two_commands_redrive_the_most_common_cause(shell, queue):
@@ -45,7 +35,7 @@ def test_two_commands_redrive_the_most_common_cause(shell, queue):
     assert lines[1].endswith(r"error: database \u001b[<*> is down")
     (redrive,) = (it.partition("Redrive: squorum")[2] for it in lines if "Redrive:" in it)
     assert "Moved 3 messages" in shell.run(*shlex.split(redrive))
-    wait_for(jobs, 3)
+    wait_for(lambda: jobs.counters() == (3, 0, 0))
 
     first, second = shell.json("queue", "causes", jobs.name)["causes"]
     assert "Cause: error: no memory" in shell.run(
@@ -71,16 +61,15 @@ def test_a_shared_queue_returns_dead_letters_to_a_queue_and_a_subscription(shell
     topic.subscribe(other)
     topic.subscribe(f"{jobs.arn}-new", RedrivePolicy={"deadLetterTargetArn": dead.arn})
     topic.publish()
-    wait_for(dead, 1)
+    wait_for(lambda: dead.counters() == (1, 0, 0))
     assert "remove --no-wait" in shell.error("queue", "redrive", dead.name, "--no-wait")
     inbox = Queue(jobs.sqs, jobs.sqs.create_queue(QueueName=f"{jobs.name}-new")["QueueUrl"])
     topic.may_send_to(inbox)
 
     fail(jobs, dead, "bad input", 1)
     assert "Moved 1 message " in shell.run("queue", "redrive", jobs.name)
-    wait_for(jobs, 1)
+    wait_for(lambda: jobs.counters() == (1, 0, 0))
     jobs.delete(jobs.receive_one())
     fail(jobs, dead, "bad input", 1)
     assert "Moved 2 messages" in shell.run("queue", "redrive", dead.name, "--rate", "100")
-    for target in (jobs, inbox, other):
-        wait_for(target, 1)
+    wait_for(lambda: {it.counters() for it in (jobs, inbox, other)} == {(1, 0, 0)})

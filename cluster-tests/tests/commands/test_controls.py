@@ -1,19 +1,19 @@
 """The commands that pause queues and mappings, and that set delivery controls."""
 
-from squorum_tests.nodes.released import newest_below
+import pytest
+
 from squorum_tests.nodes.shell import Shell
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import WebEndpoint
 from squorum_tests.sqs.mapping import Mapping, lambda_at
 from squorum_tests.sqs.queue import queue_on
-
-CONTROLS_LEVEL = 16
+from squorum_tests.waiting import wait_for
 
 
 def controls(shell: Shell, name: str) -> dict[str, str]:
     return shell.json("queue", "show", name).get("controls", {})
 
 
+@pytest.mark.core
 def test_a_paused_queue_delivers_nothing_until_it_is_resumed(shell, queue):
     jobs = queue()
     jobs.send("a")
@@ -48,22 +48,6 @@ def test_a_release_ends_a_retry_delay_but_no_other_delay(shell, queue):
     release = ("message", "release", jobs.name, "--all", "--state", "delayed", "--yes")
     assert shell.json(*release)["done"] == 1
     assert jobs.receive_one()["Body"] == "failed"
-
-
-def test_a_node_that_ignores_controls_is_not_taken_for_one_that_obeys(make_node, tmp_path):
-    node = make_node(program=newest_below(CONTROLS_LEVEL).binary())
-    node.start()
-    queue_on(node, "jobs").send()
-    shell = Shell(tmp_path, node)
-    output, error = shell.outputs("queue", "pause", "jobs", code=1)
-    assert (output, "not in effect: paused" in error) == ("", True)
-    for command in (
-        ("queue", "causes", "jobs"),
-        ("queue", "list", "--tag", "team"),
-        ("node", "prepare-stop"),
-        ("message", "delete", "jobs", "--cause", "3f9a1c07b2", "--yes"),
-    ):
-        assert "older version" in shell.error(*command)
 
 
 def test_the_mappings_of_a_function_are_paused_and_resumed(make_node, tmp_path):

@@ -171,11 +171,13 @@ def wrong_server():
         server.shutdown()
 
 
+@pytest.mark.core
 def test_every_command_is_classified():
     assert sorted(commands()) == sorted([*LOCAL, *WITHOUT_DATA, *ASKING, *HARMLESS])
     assert {name for name, flags in commands().items() if "--yes" in flags} == set(ASKING)
 
 
+@pytest.mark.core
 def test_every_command_has_the_common_flags():
     for name, flags in commands().items():
         assert name not in CLIENTS or flags >= CONNECTION_FLAGS, name

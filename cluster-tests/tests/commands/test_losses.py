@@ -8,7 +8,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from squorum_tests.nodes.shell import Shell
-from squorum_tests.programs.background import wait_for
+from squorum_tests.waiting import wait_for
 
 FOURTEEN_DAYS = "1209600"
 

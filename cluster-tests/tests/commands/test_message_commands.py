@@ -2,7 +2,6 @@
 
 import json
 import signal
-import time
 import uuid
 
 import pytest
@@ -11,6 +10,7 @@ from squorum_tests.nodes.shell import Shell
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.topic import queue_at
+from squorum_tests.waiting import wait_for
 
 
 def fill(queue: Queue, count: int, **fields: str) -> list[str]:
@@ -21,23 +21,14 @@ def fill(queue: Queue, count: int, **fields: str) -> list[str]:
     return [sent["MessageId"] for answer in answers for sent in answer["Successful"]]
 
 
-def wait_for(queue: Queue, counters: tuple[int, int, int]) -> None:
-    deadline = time.monotonic() + 60
-    while queue.counters() != counters:
-        assert time.monotonic() < deadline, queue.counters()
-        time.sleep(0.05)
-
-
 def dead_letter(source: Queue, dead: Queue, count: int) -> list[str]:
     source.set(RedrivePolicy=json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1}))
     expected, ids = dead.counters()[0] + count, fill(source, count)
-    deadline = time.monotonic() + 60
-    while dead.counters()[0] < expected:
-        assert time.monotonic() < deadline
-        source.receive(VisibilityTimeout=0)
+    wait_for(lambda: not source.receive(VisibilityTimeout=0) and dead.counters()[0] >= expected)
     return ids
 
 
+@pytest.mark.core
 def test_each_id_gets_an_outcome(shell, queue):
     jobs = queue()
     ids, unknown = fill(jobs, 4), str(uuid.uuid4())
@@ -89,7 +80,7 @@ def test_a_fifo_group_keeps_its_order_across_requests(shell, fifo):
     assert "earlier messages" in shell.error(*redrive, ids[1])
     jobs.receive(maximum=3)
     shell.run(*redrive, *reversed(ids), "--include-in-flight")
-    wait_for(other, (130, 0, 0))
+    wait_for(lambda: other.counters() == (130, 0, 0))
     messages = shell.json("queue", "peek", other.name, "--limit", "1000")["messages"]
     assert [it["Body"] for it in messages] == [str(it) for it in range(130)]
 
@@ -114,19 +105,20 @@ def test_resend_keeps_the_original_if_the_copy_could_be_deduplicated(shell, node
     assert jobs.counters() == (1, 0, 0)
 
 
+@pytest.mark.core
 def test_redriving_a_source_leaves_the_dead_letters_of_other_queues(shell, queue):
     jobs, other, dead = queue(), queue(), queue()
     assert "--destination" in shell.error("queue", "redrive", jobs.name)
     dead_letter(jobs, dead, 2)
     assert f"Moved 2 messages from {dead.name}" in shell.run("queue", "redrive", jobs.name)
-    wait_for(jobs, (2, 0, 0))
+    wait_for(lambda: jobs.counters() == (2, 0, 0))
     jobs.purge()
     dead_letter(jobs, dead, 2)
     dead_letter(other, dead, 3)
     assert f"Moved 2 messages from {dead.name}" in shell.run("queue", "redrive", jobs.name)
     assert dead.counters() == (3, 0, 0)
     assert shell.json("queue", "redrive", dead.name)["ApproximateNumberOfMessagesMoved"] == 3
-    wait_for(other, (3, 0, 0))
+    wait_for(lambda: other.counters() == (3, 0, 0))
 
 
 def test_a_redrive_outlives_ctrl_c_until_it_is_canceled(shell, queue):
@@ -163,24 +155,8 @@ def test_a_redrive_is_retried_through_a_failover(cluster, shell):
         cluster.kill(victim)
         terminal.expect("Moved 3000 messages")
         assert terminal.exit_code() == 0
-    wait_for(other, (3000, 0, 0))
+    wait_for(lambda: other.counters() == (3000, 0, 0))
     assert jobs.counters() == (0, 0, 0)
-
-
-def test_an_older_node_is_named_as_the_cause(make_node, released_program, tmp_path):
-    node = make_node(program=released_program)
-    node.start()
-    client.sqs(node.endpoint).create_queue(QueueName="jobs")
-    shell = Shell(tmp_path, node)
-    for command in (
-        ("message", "delete", "jobs", str(uuid.uuid4())),
-        ("queue", "peek", "jobs", "--state", "all"),
-        ("queue", "groups", "jobs"),
-        ("queue", "history"),
-        ("queue", "send", "jobs", "a"),
-    ):
-        assert "older version" in shell.error(*command)
-    shell.run("queue", "send", "jobs", "a", "--endpoint-url", node.endpoint)
 
 
 def test_an_empty_filter_selects_nothing(shell, queue, topic):
@@ -203,5 +179,5 @@ def test_a_deleted_source_does_not_strand_the_other_dead_letters(shell, queue):
     assert "was deleted" in error
     assert f"`squorum message redrive {dead.name} --all`" in error
     shell.error("message", "redrive", dead.name, "--all", "--yes")
-    wait_for(kept, (1, 0, 0))
+    wait_for(lambda: kept.counters() == (1, 0, 0))
     assert dead.counters() == (1, 0, 0)

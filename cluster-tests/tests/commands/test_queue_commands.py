@@ -14,6 +14,7 @@ HOSTILE = "=cmd|' /C calc'!A0 <b>é😀</b>\nID: FORGED\r\t\x7f\x9b2J\u202eevil\
 UNSAFE = re.compile("[\x00-\x09\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069]")
 
 
+@pytest.mark.core
 def test_create_and_set_turn_flags_into_attributes(shell, sqs, unique):
     name, dead = unique(".fifo"), unique(".fifo")
     create = ("queue", "create", name, "--dead-letter-queue", dead, "--retention", "2d")
@@ -53,6 +54,7 @@ def test_policy_and_tags(shell, queue):
     assert shell.json("queue", "tags", jobs.name, "b=3", "--remove", "a") == {"Tags": {"b": "3"}}
 
 
+@pytest.mark.core
 def test_bodies_are_exact_and_hostile_text_stays_text(shell, queue):
     jobs = queue(VisibilityTimeout=0)
     attributes = ("--attribute", f"text={HOSTILE}", "--attribute", "data:Binary=AP8=")
@@ -104,6 +106,7 @@ def test_fifo_messages_need_a_group_but_no_deduplication_id(shell, fifo):
     assert len(shell.run("queue", "groups", jobs.name).splitlines()) == 3
 
 
+@pytest.mark.core
 def test_receive_deletes_only_what_it_has_printed(shell, queue):
     jobs = queue()
     for number in range(12):
@@ -121,6 +124,7 @@ def test_receive_deletes_only_what_it_has_printed(shell, queue):
     assert shell.json(*receive) == {"Messages": []}
 
 
+@pytest.mark.core
 def test_purge_and_delete_need_confirmation(shell, queue):
     jobs = queue()
     jobs.send()

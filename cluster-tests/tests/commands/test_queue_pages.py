@@ -8,10 +8,10 @@ import pytest
 
 from squorum_tests.nodes.node import binary
 from squorum_tests.nodes.shell import Shell
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.documents import blocks, commands
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.waiting import wait_for
 
 MANAGING = "docs/operate/managing-queues.md"
 CONTROLS = "docs/operate/delivery-controls.md"

@@ -1,19 +1,18 @@
 """`squorum schedule`."""
 
 import json
-import time
 
 import pytest
 
 from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.node import Node
 from squorum_tests.nodes.shell import Shell
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.policies import allow, document
 from squorum_tests.sqs.queue import queue_on
 from squorum_tests.sqs.schedule import Group, fill, scheduler_at
 from squorum_tests.sqs.topic import queue_arn
+from squorum_tests.waiting import wait_for
 
 FAR = ("--cron", "0 3 * * ? 2090")
 
@@ -33,11 +32,7 @@ def shell(tmp_path_factory):
 
 
 def wait_for_last_run(shell: Shell, name: str) -> dict:
-    deadline = time.monotonic() + 20
-    while (details := shell.json("schedule", "show", name))["last_run"] is None:
-        assert time.monotonic() < deadline, details
-        time.sleep(0.1)
-    return details
+    return wait_for(lambda: shell.json("schedule", "show", name), until=lambda it: it["last_run"])
 
 
 def test_a_missing_target_is_refused(shell):
@@ -92,6 +87,7 @@ def test_a_time_can_have_any_form_of_offset(shell):
         assert shell.json(*create, "--queue", "jobs")["NextRun"] == "2090-01-31T17:00:00+00:00"
 
 
+@pytest.mark.core
 def test_a_schedule_is_created_shown_listed_and_deleted(shell):
     create = ("schedule", "create", "nightly", *FAR, "--time-zone", "Europe/Berlin")
     create = (*create, "--queue", "jobs", "--input", "a\nRuns: forged", "--description", "\x1b")

@@ -2,12 +2,12 @@
 
 import json
 import signal
-import time
 
 import pytest
 
 from squorum_tests.nodes.shell import Shell
 from squorum_tests.sqs import client
+from squorum_tests.waiting import wait_for
 
 LEAVE_SCREEN = "\x1b[?25h\x1b[?1049l"
 
@@ -21,10 +21,7 @@ def test_top_shows_problems_first_and_survives_a_restart(own_node, shell):
     shell.run("queue", "send", "z-busy", "a")
     with shell.terminal("top", "--interval", "1") as terminal:
         terminal.expect("1 sent")
-        deadline = time.monotonic() + 60
-        while "1 with a problem" not in (frame := shell.run("top")):
-            assert time.monotonic() < deadline
-            time.sleep(0.2)
+        frame = wait_for(lambda: shell.run("top"), until=lambda it: "1 with a problem" in it)
         assert "\x1b" not in frame
         rows = [line.split()[0] for line in frame.splitlines()[-3:]]
         assert rows == ["m-broken", "z-busy", "a-idle"]
@@ -58,10 +55,9 @@ def test_top_restores_the_terminal_after_a_signal(shell):
 def test_history_charts_a_queue(shell, queue):
     jobs = queue()
     jobs.send()
-    deadline = time.monotonic() + 120
-    while 1 not in shell.json("queue", "history", jobs.name)["visible"]:
-        assert time.monotonic() < deadline
-        time.sleep(1)
+    wait_for(
+        lambda: 1 in shell.json("queue", "history", jobs.name)["visible"], seconds=120, interval=1
+    )
     visible = shell.run("queue", "history", jobs.name).splitlines()[1]
     assert visible.split()[:3] == ["Visible", "1", "1"]
     assert visible.endswith("█")

@@ -2,13 +2,16 @@
 
 import json
 
+import pytest
+
 from squorum_tests.nodes.node import free_port
 from squorum_tests.nodes.shell import Shell
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys
 from squorum_tests.sqs.topic import Subscription
+from squorum_tests.waiting import wait_for
 
 
+@pytest.mark.core
 def test_publish_shows_the_matches_and_a_dry_run_delivers_nothing(shell, queue, unique):
     topic, large, refunds = unique(), queue(), queue()
     assert shell.run("topic", "create", topic, "--tag", "a=b").startswith("Created")

@@ -2,23 +2,22 @@
 
 import pytest
 
+from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.node import Node, free_port
 from squorum_tests.nodes.shell import Shell
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.topic import RAW, Topic, queue_arn
+from squorum_tests.waiting import wait_for
 
 
 @pytest.fixture(scope="module")
 def anonymous(tmp_path_factory):
     node = Node(tmp_path_factory.mktemp("closed"))
     node.found_closed()
-    node.start()
-    yield Shell(tmp_path_factory.mktemp("home"), node)
-    assert node.unexpected_errors() == []
-    node.stop()
-    node.remove()
+    with started(node):
+        yield Shell(tmp_path_factory.mktemp("home"), node)
+        assert node.unexpected_errors() == []
 
 
 @pytest.fixture

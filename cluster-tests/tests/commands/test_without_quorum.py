@@ -4,10 +4,9 @@ import time
 
 import pytest
 
-from squorum_tests.nodes.cluster import verdict_of
 from squorum_tests.nodes.shell import Shell
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys
+from squorum_tests.waiting import wait_for
 
 # A node authorizes requests with metadata of up to this age while authentication is disabled.
 METADATA_AGE_MAX_SECONDS = 10
@@ -23,7 +22,7 @@ def test_reads_warn_and_changes_name_the_cause(cluster, shell):
     assert "quorum" not in shell.outputs("queue", "list")[1].replace("squorum", "")
 
     cluster.kill(1)
-    wait_for(lambda: verdict_of(shell.node) == "no-quorum")
+    wait_for(lambda: shell.node.status()["health"] == "unavailable")
     for pause in (0, METADATA_AGE_MAX_SECONDS + 1):
         time.sleep(pause)
         for command in ("list", "list --problems", "list -o json", "show jobs", "history"):

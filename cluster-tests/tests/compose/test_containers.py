@@ -5,7 +5,6 @@ import os
 import re
 import signal
 import tarfile
-import time
 from pathlib import Path
 
 import pytest
@@ -14,6 +13,7 @@ from squorum_tests.nodes import docker
 from squorum_tests.nodes.cluster import CLUSTER_PORT
 from squorum_tests.sqs import client
 from squorum_tests.sqs.signatures import Request
+from squorum_tests.waiting import wait_for
 
 USER = "10001"
 # What an engine puts into every container, and what it mounts over.
@@ -23,7 +23,6 @@ OF_THE_IMAGE = re.compile(
     r"|etc/ssl/certs/ca-certificates\.crt"
 )
 LISTENING, ESTABLISHED = "0A", "01"
-RESTART_DEADLINE_SECONDS = 60.0
 
 
 @pytest.fixture
@@ -116,10 +115,7 @@ def address(text: str) -> tuple[str, int]:
 
 
 def test_health_check_passes(cluster):
-    deadline = time.monotonic() + 60
-    while {node.health() for node in cluster.nodes} != {"healthy"}:
-        assert time.monotonic() < deadline, [node.health() for node in cluster.nodes]
-        time.sleep(0.5)
+    wait_for(lambda: {node.health() for node in cluster.nodes} == {"healthy"}, interval=0.5)
 
 
 def test_status_in_a_container(cluster):
@@ -149,7 +145,4 @@ def test_engine_starts_a_dead_node_again(cluster):
     dead = node.pid
     os.kill(dead, signal.SIGKILL)
 
-    deadline = time.monotonic() + RESTART_DEADLINE_SECONDS
-    while node.pid in (0, dead) or not node.is_ready():
-        assert time.monotonic() < deadline, f"not ready again:\n{node.log_tail()}"
-        time.sleep(0.1)
+    wait_for(lambda: node.pid not in (0, dead) and node.is_ready())

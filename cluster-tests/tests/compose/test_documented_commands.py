@@ -2,12 +2,11 @@
 
 import re
 import subprocess
-import time
 
 import pytest
 
 from squorum_tests.nodes import docker
-from squorum_tests.nodes.cluster import verdict_of
+from squorum_tests.nodes.cluster import health_of
 from squorum_tests.nodes.compose import ComposeCluster
 from squorum_tests.nodes.node import free_port
 from squorum_tests.nodes.replicas import wait_until_equal, wait_until_voters
@@ -15,11 +14,10 @@ from squorum_tests.programs.chaos import Chaos
 from squorum_tests.programs.documents import commands, shown
 from squorum_tests.repository import ROOT
 from squorum_tests.sqs import client
+from squorum_tests.waiting import wait_for
 
 COMPOSE_PAGE, TUTORIAL = "docs/deploy/docker-compose.md", "docs/start/three-nodes.md"
 PROJECT_SHOWN, SUBNET_SHOWN, NODE_SHOWN = "squorum_", "172.30.26.", "squorum-node2"
-NOTICED_SECONDS_MAX = 10.0
-TAKEN_IN_SECONDS_MAX = 60.0
 
 
 def make(target: str) -> tuple:
@@ -64,10 +62,7 @@ def test_node_is_taken_off_the_network_and_put_back(cluster):
     off, on = (c for c in commands(COMPOSE_PAGE) if c.startswith("docker network"))
     cluster.wait_until_well()
     docker.run(*as_here(cluster, off))
-    deadline = time.monotonic() + NOTICED_SECONDS_MAX
-    while {verdict_of(node) for node in cluster.nodes} == {"well"}:
-        assert time.monotonic() < deadline, "it was not taken off"
-        time.sleep(0.1)
+    wait_for(lambda: {health_of(node) for node in cluster.nodes} != {"healthy"})
     docker.run(*as_here(cluster, on))
     cluster.wait_until_well()
     status = shown(COMPOSE_PAGE, "scripts/compose exec -T node1 squorum status")
@@ -108,10 +103,7 @@ def test_node_whose_volume_is_lost_is_replaced(cluster):
     docker.run(*as_here(cluster, remove))
     docker.run(*as_here(cluster, forget))
     docker.run(*as_here(cluster, start), **cluster.environment)
-    deadline = time.monotonic() + TAKEN_IN_SECONDS_MAX
-    while not cluster.nodes[0].status()["waiting"]:
-        assert time.monotonic() < deadline, "the new node is not seen"
-        time.sleep(0.1)
+    wait_for(lambda: cluster.nodes[0].status()["waiting"])
     said = docker.run(*as_here(cluster, replace), **cluster.environment)
     assert "is a member" in said
     cluster.find_containers()

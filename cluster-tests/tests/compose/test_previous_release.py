@@ -46,6 +46,7 @@ def enable_authentication(cluster) -> str:
     return " ".join(f"{name.upper()}={value}" for name, value in pairs)
 
 
+@pytest.mark.released_binary
 @pytest.mark.parametrize("kind", ["open", "secured", "secured-later"])
 def test_upgrade_and_rollback(tmp_path, image, previous_image, kind):
     secure = "1" if kind == "secured" else ""

@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 
 from squorum_tests.nodes.node import Node, binary, free_port, without_settings
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.documents import blocks
 from squorum_tests.repository import ROOT
-from squorum_tests.sqs import client
+from squorum_tests.sqs.queue import queue_on
+from squorum_tests.waiting import wait_for
 
 BACKUPS = "docs/operate/backups.md"
 RECOVERY = "docs/operate/disaster-recovery.md"
@@ -55,17 +55,13 @@ def assert_shown(output: str, page: str) -> None:
 
 
 def fill(node: Node) -> None:
-    sqs = client.sqs(node.endpoint)
     for name in ("orders", "invoices"):
-        sqs.send_message(QueueUrl=sqs.create_queue(QueueName=name)["QueueUrl"], MessageBody=name)
+        queue_on(node, name).send(name)
 
 
 def assert_filled(node: Node) -> None:
-    sqs = client.sqs(node.endpoint)
     for name in ("orders", "invoices"):
-        url = sqs.get_queue_url(QueueName=name)["QueueUrl"]
-        (message,) = sqs.receive_message(QueueUrl=url, WaitTimeSeconds=10)["Messages"]
-        assert message["Body"] == name
+        assert queue_on(node, name).bodies(wait=10) == [name]
 
 
 def applied_indexes(nodes: list[Node]) -> dict[str, int]:
@@ -77,11 +73,9 @@ def applied_indexes(nodes: list[Node]) -> dict[str, int]:
 
 
 @pytest.fixture
-def filled(make_node) -> Node:
-    node = make_node()
-    node.start()
-    fill(node)
-    return node
+def filled(own_node) -> Node:
+    fill(own_node)
+    return own_node
 
 
 @pytest.mark.documented(

@@ -10,7 +10,6 @@ import shutil
 import signal
 import subprocess
 import sys
-import time
 from pathlib import Path
 
 import pytest
@@ -21,6 +20,7 @@ from squorum_tests.nodes.node import CLUSTER_SECRET, ERROR_LINE, binary
 from squorum_tests.programs import clients
 from squorum_tests.programs.documents import blocks, commands, fenced, shown, split_commands
 from squorum_tests.repository import ROOT
+from squorum_tests.waiting import wait_for
 
 DIRECTORIES = sorted(path.parent.name for path in ROOT.glob("examples/*/README.md"))
 # Those that are programs.
@@ -55,7 +55,6 @@ NOT_RUN = {
     "~/.cache/squorum/venv/bin/python -m pytest": "it runs tests, as `make test` does this one",
     "scripts/bench-peers/run": "a benchmark that compiles and downloads for it, and takes minutes",
 }
-READY_SECONDS_MAX = 60.0
 END_OF_BLOCK = "-- end of block --"
 ANY_CREDENTIALS = (
     "export AWS_ACCESS_KEY_ID=any AWS_SECRET_ACCESS_KEY=any AWS_DEFAULT_REGION=us-east-1"
@@ -144,11 +143,13 @@ class Machine:
         assert errors == []
 
     def wait_until_ready(self) -> None:
-        deadline = time.monotonic() + READY_SECONDS_MAX
-        command = [*self._command, "squorum health"]
-        while subprocess.run(command, env=self._environment, capture_output=True).returncode != 0:
-            assert time.monotonic() < deadline, (self.directory / "log").read_text()
-            time.sleep(0.1)
+        wait_for(lambda: self.run("squorum health"), ignoring=AssertionError)
+
+
+@pytest.fixture
+def machine(tmp_path, environment):
+    with network.Network(1) as machines:
+        yield Machine(machines.enter(0), tmp_path / "machine", environment)
 
 
 def test_every_command_is_run():
@@ -163,17 +164,15 @@ def test_every_command_is_run():
 
 @pytest.mark.documented("make run", "python examples/")
 @pytest.mark.parametrize("name", EXAMPLES)
-def test_run_and_example(tmp_path, environment, name):
+def test_run_and_example(machine, name):
     run, *example = commands(f"examples/{name}/README.md")
     assert run == shown("README.md", "make run")
     assert example[-1] == f"python examples/{name}/{name}.py"
     # It also builds; that was done.
     run = run.replace("make", "make -o build")
-    with network.Network(1) as machines:
-        machine = Machine(machines.enter(0), tmp_path / "machine", environment)
-        with machine.running(run):
-            machine.wait_until_ready()
-            printed = machine.run(*example).splitlines()
+    with machine.running(run):
+        machine.wait_until_ready()
+        printed = machine.run(*example).splitlines()
     if name == "hello":
         assert [line.split()[0] for line in printed] == ["sent", "received", "deleted"]
     else:
@@ -181,44 +180,39 @@ def test_run_and_example(tmp_path, environment, name):
 
 
 @pytest.mark.documented("make run", "export AWS_", ".venv/bin/python examples/hello/hello.py")
-def test_first_message_of_the_readme(tmp_path, environment):
+def test_first_message_of_the_readme(machine):
     """What it shows before the containers; test_readme.py does it on a bare machine."""
     steps = commands("README.md")
     run, *steps = steps[: steps.index("make test")]
     steps = [step for step in steps if step not in NOT_RUN]
-    with network.Network(1) as machines:
-        machine = Machine(machines.enter(0), tmp_path / "machine", environment)
-        with machine.running(run.replace("make", "make -o build")):
-            machine.wait_until_ready()
-            printed = machine.run(*(step.replace(".venv/bin/", "") for step in steps))
+    with machine.running(run.replace("make", "make -o build")):
+        machine.wait_until_ready()
+        printed = machine.run(*(step.replace(".venv/bin/", "") for step in steps))
     assert masked(printed) == masked(blocks("README.md", "text")[0])
 
 
 @pytest.mark.documented(
     "squorum serve", "aws ", "queue=", "squorum queue", "message=", "read -r", "echo "
 )
-def test_quickstart(tmp_path, environment):
+def test_quickstart(machine):
     _install, (serve, banner), *rest = steps_of("docs/start/quickstart.md")
-    with network.Network(1) as machines:
-        machine = Machine(machines.enter(0), tmp_path / "machine", environment)
-        with machine.running(f"cd {machine.directory}; unset SQUORUM_DATA_DIR; {serve}"):
-            machine.wait_until_ready()
-            printed = machine.follow(rest)
-        assert_as_shown((machine.directory / "log").read_text(), banner)
+    with machine.running(f"cd {machine.directory}; unset SQUORUM_DATA_DIR; {serve}"):
+        machine.wait_until_ready()
+        printed = machine.follow(rest)
+    assert_as_shown((machine.directory / "log").read_text(), banner)
     for output, (_, shown_output) in zip(printed, rest, strict=True):
         assert_as_shown(output, shown_output)
 
 
 @pytest.mark.documented("cat > service.py", "python3 service.py", "until ", "uuid=", "aws ")
-def test_calling_a_function(tmp_path, environment):
+def test_calling_a_function(machine):
     steps = steps_of("docs/develop/functions.md")
-    with network.Network(1) as machines:
-        printed = Machine(machines.enter(0), tmp_path / "machine", environment).follow(steps)
+    printed = machine.follow(steps)
     for output, (_, shown_output) in zip(printed, steps, strict=True):
         assert_as_shown(output, shown_output)
 
 
-def test_a_schedule_runs_as_the_documented_role(tmp_path, environment):
+def test_a_schedule_runs_as_the_documented_role(machine):
     """tests/clients/test_snippets.py runs the same page without authentication."""
     (create, created), role, *_ = steps_of("docs/develop/schedules.md")
     create = create.replace("schedule create nightly", "schedule create nightly --role scheduler")
@@ -229,11 +223,9 @@ def test_a_schedule_runs_as_the_documented_role(tmp_path, environment):
         ("squorum schedule create now --in 1s --queue jobs --role scheduler --input ran", ""),
         ("until squorum queue peek jobs | grep -w ran; do ((SECONDS < 60)); sleep 0.2; done", ""),
     ]
-    with network.Network(1) as machines:
-        machine = Machine(machines.enter(0), tmp_path / "machine", environment)
-        with machine.running("squorum serve"):
-            machine.wait_until_ready()
-            printed = machine.follow(steps)
+    with machine.running("squorum serve"):
+        machine.wait_until_ready()
+        printed = machine.follow(steps)
     for output, (_, shown_output) in zip(printed, steps, strict=True):
         assert_as_shown(output, shown_output)
 
@@ -245,18 +237,16 @@ MISSPELLED_SUBSCRIPTION = (
 
 
 @pytest.mark.documented("aws ", "topic=", "squorum topic show")
-def test_topics_tutorial(tmp_path, environment):
+def test_topics_tutorial(machine):
     """Continues with the failed delivery that the concept page diagnoses."""
     steps = [
         *steps_of("docs/start/topics.md"),
         (MISSPELLED_SUBSCRIPTION, ""),
         *steps_of("docs/concepts/topics.md"),
     ]
-    with network.Network(1) as machines:
-        machine = Machine(machines.enter(0), tmp_path / "machine", environment)
-        with machine.running("squorum serve"):
-            machine.wait_until_ready()
-            printed = machine.follow(steps)
+    with machine.running("squorum serve"):
+        machine.wait_until_ready()
+        printed = machine.follow(steps)
     for output, (_, shown_output) in zip(printed, steps, strict=True):
         assert_as_shown(output, shown_output)
 
@@ -265,14 +255,12 @@ def test_topics_tutorial(tmp_path, environment):
     "mkdir squorum-demo", "cd ", "seeds=", "squorum serve", "echo ", "sleep ", "squorum status"
 )
 @pytest.mark.documented("aws ", "kill ", "wait", "rm -r squorum-demo")
-def test_three_processes_on_one_machine(tmp_path, environment):
+def test_three_processes_on_one_machine(machine):
     """tests/compose/test_documented_commands.py runs the container commands at the end of the page."""
     steps = steps_of("docs/start/three-nodes.md")
     steps = steps[: steps.index(("make cluster\n", ""))]
     steps = [(polling_for_status(script, output), output) for script, output in steps]
-    with network.Network(1) as machines:
-        machine = Machine(machines.enter(0), tmp_path / "machine", environment)
-        printed = machine.follow(steps)
+    printed = machine.follow(steps)
     conclusions = [output.partition(":")[0] for output in printed if re.match("[A-Z]+:", output)]
     assert conclusions == ["HEALTHY", "DEGRADED", "HEALTHY"]
     assert "Still here\n" in printed
@@ -291,18 +279,16 @@ def attributes_of_jobs(machine: Machine, serve: str) -> dict[str, str]:
     return json.loads(printed)
 
 
-def test_resources_file_of_the_readme(tmp_path, environment):
+def test_resources_file_of_the_readme(machine):
     (serve,) = re.findall(r"`(squorum serve --resources .*?)`", (ROOT / "README.md").read_text())
     (resources,) = blocks("README.md", "toml")
-    with network.Network(1) as machines:
-        machine = Machine(machines.enter(0), tmp_path / "machine", environment)
-        (machine.directory / "resources.toml").write_text(resources)
-        attributes = attributes_of_jobs(machine, serve)
+    (machine.directory / "resources.toml").write_text(resources)
+    attributes = attributes_of_jobs(machine, serve)
     assert json.loads(attributes["RedrivePolicy"]) == {**TO_JOBS_DEAD, "maxReceiveCount": 5}
 
 
 @pytest.mark.documented("squorum serve")
-def test_migration_from_emulators(tmp_path, environment):
+def test_migration_from_emulators(machine):
     page = "docs/start/migrating.md"
     with_queues, like_localstack = (it for it in commands(page) if it.startswith("squorum serve"))
     resources = blocks(page, "toml")[0]
@@ -312,13 +298,11 @@ def test_migration_from_emulators(tmp_path, environment):
         "http://localhost:4566/queue/eu-west-1/000000000000/jobs",
         "http://sqs.us-east-1.localhost.localstack.cloud:4566/000000000000/jobs",
     )
-    with network.Network(1) as machines:
-        machine = Machine(machines.enter(0), tmp_path / "machine", environment)
-        (machine.directory / "resources.toml").write_text(resources)
-        attributes = attributes_of_jobs(machine, with_queues)
-        with machine.running(like_localstack):
-            machine.wait_until_ready()
-            sent = machine.run(ANY_CREDENTIALS, *(f"{send} {url}" for url in urls))
+    (machine.directory / "resources.toml").write_text(resources)
+    attributes = attributes_of_jobs(machine, with_queues)
+    with machine.running(like_localstack):
+        machine.wait_until_ready()
+        sent = machine.run(ANY_CREDENTIALS, *(f"{send} {url}" for url in urls))
     # These are the values in the page's ElasticMQ configuration.
     names = ("VisibilityTimeout", "DelaySeconds", "ReceiveMessageWaitTimeSeconds")
     assert [attributes[name] for name in names] == ["60", "5", "20"]
@@ -347,10 +331,7 @@ def test_three_nodes_without_containers(tmp_path, environment):
             running.enter_context(node.running(as_on_machine(serve, machines.addresses, address)))
         for node in nodes:
             node.wait_until_ready()
-        deadline = time.monotonic() + READY_SECONDS_MAX
-        while "DEGRADED" in (status := nodes[0].run("squorum status || test $? -eq 1")):
-            assert time.monotonic() < deadline, status
-            time.sleep(0.2)
+        status = wait_for(lambda: nodes[0].run("squorum status"), ignoring=AssertionError)
         assert all(address in status for address in machines.addresses), status
         nodes[2].run(bench)
 
@@ -373,10 +354,7 @@ def test_a_node_whose_disk_is_lost_is_replaced(tmp_path, environment):
             nodes[0].wait_until_ready()
         shutil.rmtree(nodes[2].directory / "data")
         running.enter_context(nodes[2].running(commands_here[2]))
-        deadline = time.monotonic() + READY_SECONDS_MAX
-        while "is waiting to join" not in nodes[0].run("squorum status || test $? -eq 1"):
-            assert time.monotonic() < deadline, "the new node is not seen"
-            time.sleep(0.2)
+        wait_for(lambda: "is waiting to join" in nodes[0].run("squorum status || test $? -eq 1"))
         said = nodes[0].run(replace)
         assert "is a member" in said
         nodes[2].wait_until_ready()
@@ -396,15 +374,13 @@ END"""
 
 
 @pytest.mark.documented("squorum queue")
-def test_looks_at_messages(tmp_path, environment):
+def test_looks_at_messages(machine):
     page = commands("docs/operate/inspecting-queues.md")
     looks = [line for line in page if line.startswith("squorum queue")]
-    with network.Network(1) as machines:
-        machine = Machine(machines.enter(0), tmp_path / "machine", environment)
-        with machine.running("squorum serve"):
-            machine.wait_until_ready()
-            machine.run(ONE_ORDER)
-            listed, shown_alone, *looks = (machine.run(look) for look in looks)
+    with machine.running("squorum serve"):
+        machine.wait_until_ready()
+        machine.run(ONE_ORDER)
+        listed, shown_alone, *looks = (machine.run(look) for look in looks)
     visible, in_flight, delayed, filtered = looks
     assert "jobs" in listed
     assert "127.0.0.1" in shown_alone

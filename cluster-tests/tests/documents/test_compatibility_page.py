@@ -3,11 +3,14 @@
 import re
 
 import botocore.session
+import pytest
 
 from squorum_tests.parity import source
 from squorum_tests.parity.cases import LEAST
 from squorum_tests.parity.facts import all_facts
 from squorum_tests.reports import compatibility
+
+pytestmark = pytest.mark.core
 
 TEXT = compatibility.PAGE.read_text()
 

@@ -1,6 +1,10 @@
 """Every fact on AWS has a test that names it, or says why it has none."""
 
+import pytest
+
 from squorum_tests.parity.facts import SOURCES, all_facts, exists, naming_tests
+
+pytestmark = pytest.mark.core
 
 FACTS = all_facts()
 TESTS = naming_tests()

@@ -2,7 +2,11 @@
 
 import re
 
+import pytest
+
 from squorum_tests.repository import ROOT
+
+pytestmark = pytest.mark.core
 
 # Commands that ask for confirmation although they keep every message.
 KEEP_MESSAGES = {

@@ -16,6 +16,8 @@ from squorum_tests.nodes.node import binary
 from squorum_tests.programs.documents import blocks, commands
 from squorum_tests.repository import ROOT
 
+pytestmark = pytest.mark.core
+
 PAGES = sorted(
     str(path.relative_to(ROOT))
     for pattern in (

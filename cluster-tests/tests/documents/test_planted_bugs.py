@@ -12,6 +12,7 @@ from planting import planted_sources, read_bugs
 from suites import SUITES
 
 
+@pytest.mark.core
 @pytest.mark.parametrize("suite", SUITES)
 def test_every_bug_applies(suite):
     bugs = read_bugs(SUITES[suite].bugs)

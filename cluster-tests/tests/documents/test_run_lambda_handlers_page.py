@@ -8,10 +8,11 @@ from pathlib import Path
 
 from squorum_tests.nodes.node import binary
 from squorum_tests.programs import clients
-from squorum_tests.programs.background import ended_by_a_signal, wait_for
+from squorum_tests.programs.background import ended_by_a_signal
 from squorum_tests.programs.documents import blocks
 from squorum_tests.repository import ROOT
 from squorum_tests.sqs import encryption
+from squorum_tests.waiting import wait_for
 
 PAGE = "docs/develop/run-lambda-handlers.md"
 VARIABLE = re.compile(r'^\S+Z |[0-9a-f-]{36}|duration=\S+|"/\S+/')

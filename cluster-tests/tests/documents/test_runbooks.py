@@ -8,13 +8,12 @@ import tomllib
 
 import pytest
 
-from squorum_tests.machines import network
-from squorum_tests.nodes.cluster import in_namespaces
+from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.node import Node, binary
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.documents import blocks, shown
 from squorum_tests.repository import ROOT
-from squorum_tests.sqs import client
+from squorum_tests.sqs.queue import queue_on
+from squorum_tests.waiting import wait_for
 
 NODES_PAGE = "docs/operate/nodes.md"
 UPGRADES_PAGE = "docs/operate/upgrades.md"
@@ -25,31 +24,19 @@ pytestmark = pytest.mark.timeout(300)
 
 
 @pytest.fixture
-def four_machines(tmp_path):
+def cluster_of_three(make_large_cluster):
     """Three members, and a fourth node that has their seeds but has not been started."""
-    if reason := network.why_not_available():
-        pytest.skip(reason)
-    with network.Network(4) as machines:
-        cluster = in_namespaces(tmp_path, machines)
-        for number, node in enumerate(cluster.nodes, start=1):
-            *arguments, seeds = node.arguments
-            node.arguments = (*arguments, seeds.rpartition(",")[0], "--name", f"node{number}")
-        try:
-            for node in cluster.nodes[:3]:
-                node.spawn()
-            for node in cluster.nodes[:3]:
-                node.wait_until_ready()
-            yield cluster
-        finally:
-            for node in cluster.nodes:
-                node.remove()
+    cluster = make_large_cluster(3, replication_factor=None)
+    cluster.create_node()
+    for number, node in enumerate(cluster.nodes, start=1):
+        node.arguments = (*cluster.peer_arguments(number - 1), "--name", f"node{number}")
+    Cluster(cluster.nodes[:3]).start()
+    return Cluster(cluster.nodes)
 
 
 def run(cluster, command: str) -> str:
     """Runs a documented `squorum` command against the first node."""
-    done = cluster.command(0, *shlex.split(command)[1:])
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
+    return cluster.run(*shlex.split(command)[1:])
 
 
 def assert_ends_as_shown(output: str, page: str) -> None:
@@ -70,8 +57,8 @@ def member_names(node: Node) -> set[str]:
 
 
 @pytest.mark.documented("squorum node add", "squorum node drain", "squorum node remove")
-def test_a_node_is_added_and_drained_then_added_again_and_removed(four_machines):
-    cluster, fourth = four_machines, four_machines.nodes[3]
+def test_a_node_is_added_and_drained_then_added_again_and_removed(cluster_of_three):
+    cluster, fourth = cluster_of_three, cluster_of_three.nodes[3]
     add_fourth_node(cluster)
     assert_ends_as_shown(run(cluster, shown(NODES_PAGE, "squorum node drain")), NODES_PAGE)
     assert fourth.process.wait(EXIT_SECONDS_MAX) == 0
@@ -86,8 +73,8 @@ def test_a_node_is_added_and_drained_then_added_again_and_removed(four_machines)
 
 @pytest.mark.documented("squorum node prepare-stop")
 @pytest.mark.parametrize("page", [NODES_PAGE, UPGRADES_PAGE])
-def test_a_node_gets_a_stop_permit_and_restarts(four_machines, page):
-    cluster, first = four_machines, four_machines.nodes[0]
+def test_a_node_gets_a_stop_permit_and_restarts(cluster_of_three, page):
+    cluster, first = cluster_of_three, cluster_of_three.nodes[0]
     assert_ends_as_shown(run(cluster, shown(page, "squorum node prepare-stop")), page)
     assert first.stop() == 0
     cluster.start_node(0)
@@ -105,9 +92,7 @@ def test_a_cluster_is_restored_from_its_backups(cluster):
                 command = command.replace("/var/lib/squorum", str(node.data_dir))
                 subprocess.run(shlex.split(command), cwd=node.directory, check=True)
 
-    sqs = client.sqs(cluster.endpoints[0])
-    url = sqs.create_queue(QueueName="kept")["QueueUrl"]
-    sqs.send_message(QueueUrl=url, MessageBody="kept")
+    (queue := queue_on(cluster.nodes[0], "kept")).send("kept")
     for node in cluster.nodes:
         assert node.stop() == 0
     on_every_machine("sudo tar --create")
@@ -115,10 +100,10 @@ def test_a_cluster_is_restored_from_its_backups(cluster):
     on_every_machine("sudo mv", "sudo mkdir", "sudo tar --extract")
     cluster.start()
     cluster.wait_until_well()
-    (message,) = sqs.receive_message(QueueUrl=url, WaitTimeSeconds=10)["Messages"]
-    assert message["Body"] == "kept"
+    assert queue.bodies(wait=10) == ["kept"]
 
 
+@pytest.mark.core
 def test_configuration_examples_are_accepted(tmp_path):
     examples = blocks("docs/deploy/dns-and-proxies.md", "toml")
     assert examples
@@ -130,6 +115,7 @@ def test_configuration_examples_are_accepted(tmp_path):
         assert done.returncode == 0, example + done.stderr
 
 
+@pytest.mark.core
 def test_the_memory_budget_is_the_sum_of_its_components_and_uses_the_defaults():
     page = (ROOT / "docs/deploy/sizing.md").read_text()
     rows = re.findall(r"^\| [^|]+ \| (?:`([\w-]+)` )?\| (\d+) \|$", page, re.MULTILINE)

@@ -6,7 +6,6 @@ import shlex
 import shutil
 import subprocess
 import sys
-import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -16,9 +15,9 @@ import pytest
 from squorum_tests.machines import network
 from squorum_tests.nodes.node import ERROR_LINE, binary
 from squorum_tests.programs.documents import blocks
+from squorum_tests.waiting import wait_for
 
 PAGE = "docs/deploy/systemd.md"
-SECURED_SECONDS_MAX = 60
 # The test has no user `squorum`, and starts the service itself.
 WITHOUT_SERVICE = "systemctl() { :; }\n"
 WITHOUT_USER = {"sudo -u squorum ": "", "sudo ": "", "-o squorum ": ""}
@@ -82,11 +81,8 @@ class Machine:
 
 
 def wait_for_status(workstation: Machine, script: str, beginning: str) -> str:
-    deadline = time.monotonic() + SECURED_SECONDS_MAX
-    while not (status := workstation.run(f"set +e\n{script}true")).startswith(beginning):
-        assert time.monotonic() < deadline, status
-        time.sleep(0.5)
-    return status
+    script = f"set +e\n{script}true"
+    return wait_for(lambda: workstation.run(script), until=lambda it: it.startswith(beginning))
 
 
 def without_tls(text: str) -> str:

@@ -3,8 +3,8 @@
 import re
 
 from squorum_tests.faults.slow_disk import syncs_of_state_fail
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import make
 
 KIB = 1 << 10
@@ -28,7 +28,7 @@ def test_a_node_whose_state_cannot_be_written_is_not_ready(make_node):
     with syncs_of_state_fail(node):
         queue.send("x" * 200 * KIB)
         wait_for(lambda: node.admin_get("/health/ready")[0] == 503)
-    reason = node.admin_get("/health/ready")[1]
+    reason = node.readiness()
     assert re.search("could not write to the state store: .*Input/output error", reason), reason
     assert node.metric("squorum_ready") == 0
     (finding,) = (one for one in node.status()["findings"] if one["severity"] != "info")

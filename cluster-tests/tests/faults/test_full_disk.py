@@ -7,12 +7,12 @@ from squorum_tests.faults.ext4_image import Ext4Image
 from squorum_tests.faults.full_disk import BODY_BYTES, fill, refusal_of, seconds_until_taken
 from squorum_tests.faults.small_disk import TAKEN_AGAIN_SECONDS_MAX, fill_and_drain
 from squorum_tests.nodes.node import Node
-from squorum_tests.programs.background import wait_for
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import body_of, drain, tag_of
 from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.topic import RAW, Topic, sns_at
+from squorum_tests.waiting import wait_for
 
 ROUNDS = size(1, 20)
 DISK_BYTES = 192 << 20

@@ -8,9 +8,10 @@ import pytest
 
 from squorum_tests.nodes.keys import make_certificates
 from squorum_tests.nodes.node import free_port
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
+from squorum_tests.sqs.queue import queue_on
 from squorum_tests.sqs.raw_http import RawConnection, request_bytes
+from squorum_tests.waiting import wait_for
 
 MIB = 1 << 20
 ADMIN_CONNECTIONS = 64
@@ -38,9 +39,7 @@ def connect():
 
 
 def send_large(node) -> None:
-    sqs = client.sqs(node.endpoint)
-    url = sqs.create_queue(QueueName="jobs")["QueueUrl"]
-    sqs.send_message(QueueUrl=url, MessageBody="x" * MIB)
+    queue_on(node, "jobs").send("x" * MIB)
 
 
 def test_bodies_that_never_come_do_not_block_others(own_node, connect):

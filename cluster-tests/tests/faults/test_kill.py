@@ -15,6 +15,7 @@ READY_SECONDS_MAX = 2.0
 PROFILES = [Profile("orders"), Profile("payments.fifo"), Profile("large", body_bytes=20_000)]
 
 
+@pytest.mark.core
 @pytest.mark.timeout(1200)
 def test_kill_under_load(own_node):
     run_seed = seed()

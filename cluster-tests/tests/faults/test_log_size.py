@@ -3,8 +3,7 @@ and the shards that no queue has a partition on, have a few entries at the log's
 
 import pytest
 
-from squorum_tests.sqs import client
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import queue_on
 
 MIB = 1 << 20
 RETENTION_MIB, CHECKPOINT_MIB, SEGMENT_MIB = 32, 16, 64
@@ -20,8 +19,7 @@ def test_quiet_groups_do_not_hold_up_the_log(make_node):
     arguments = ("--log-retention-mib", str(RETENTION_MIB), "--checkpoint-mib", str(CHECKPOINT_MIB))
     node = make_node(arguments=arguments)
     node.start()
-    sqs = client.sqs(node.endpoint)
-    queue = Queue(sqs, sqs.create_queue(QueueName="busy")["QueueUrl"])
+    queue = queue_on(node, "busy")
     sizes = []
     for _ in range(SENT_MIB):
         queue.send("x" * MIB)

@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 from squorum_tests.nodes.node import Node
-from squorum_tests.programs.background import wait_for
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
 

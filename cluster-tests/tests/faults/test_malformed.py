@@ -1,6 +1,7 @@
 """Requests that no SDK makes: the answer is AWS's error, never a 5xx; memory stays bounded, and the
 node goes on serving."""
 
+import contextlib
 import itertools
 import json
 import time
@@ -43,6 +44,13 @@ def grown(node):
     return lambda: node.resident_bytes() - before
 
 
+@pytest.fixture
+def connect(node):
+    """Opens connections that stay open until the test ends."""
+    with contextlib.ExitStack() as stack:
+        yield lambda count: [stack.enter_context(RawConnection(node.port)) for _ in range(count)]
+
+
 @pytest.fixture(autouse=True)
 def still_serves(node, queue, grown):
     """After every test: a send and a receive on the side, and bounded memory."""
@@ -54,6 +62,7 @@ def still_serves(node, queue, grown):
     assert grown() < MEMORY_GROWTH_MAX
 
 
+@pytest.mark.core
 @pytest.mark.parametrize(
     "body",
     [
@@ -228,97 +237,69 @@ def test_body_that_is_too_long_gets_an_answer(node, queue):
     assert_client_error(call(node, "SendMessage", payload))
 
 
-def test_endless_body_is_refused(node):
+@pytest.mark.core
+@pytest.mark.parametrize(
+    ("headers", "piece"),
+    [
+        ({"Content_Length": str(1 << 30)}, b"x" * 65536),
+        (
+            {"Content_Length": "", "Transfer_Encoding": "chunked"},
+            b"10000\r\n%s\r\n" % (b"x" * 65536),
+        ),
+    ],
+    ids=["announced", "chunked"],
+)
+def test_endless_body_is_refused(node, headers, piece):
     """AWS's limit is 1 MiB a message; nobody may make the node buffer a gigabyte."""
+    sent = 0
     with RawConnection(node.port, timeout_seconds=20) as connection:
-        head = request_bytes("SendMessage", b"", Content_Length=str(1 << 30))
-        connection.send(head)
-        sent = 0
-        try:
+        connection.send(request_bytes("SendMessage", b"", **headers))
+        with contextlib.suppress(OSError):
             while sent < DISCARDED_BYTES_MAX:
-                connection.socket.sendall(b"x" * 65536)
+                connection.socket.sendall(piece)
                 sent += 65536
-        except OSError:
-            pass
-        assert sent < DISCARDED_BYTES_MAX, "the node reads on and on"
+    assert sent < DISCARDED_BYTES_MAX, "the node reads on and on"
 
 
-def test_endless_chunked_body_is_refused(node):
-    with RawConnection(node.port, timeout_seconds=20) as connection:
-        head = request_bytes("SendMessage", b"", Content_Length="", Transfer_Encoding="chunked")
-        connection.send(head)
-        chunk = b"10000\r\n" + b"x" * 65536 + b"\r\n"
-        sent = 0
-        try:
-            while sent < DISCARDED_BYTES_MAX:
-                connection.socket.sendall(chunk)
-                sent += 65536
-        except OSError:
-            pass
-        assert sent < DISCARDED_BYTES_MAX, "the node reads on and on"
-
-
-def test_many_oversized_bodies_at_once(node, grown):
+def test_many_oversized_bodies_at_once(connect, grown):
     """Longer than a message may be, begun by many clients at once: memory grows by what came, not by
     what was announced."""
-    connections = [RawConnection(node.port) for _ in range(200)]
-    try:
-        for connection in connections:
-            connection.send(request_bytes("SendMessage", b"", Content_Length=str(1_500_000)))
-            connection.socket.setblocking(False)
-        payload = b"x" * 100_000
-        for connection in connections:
-            try:
-                connection.socket.send(payload)
-            except OSError:
-                continue
-        time.sleep(0.5)
-        assert grown() < MEMORY_GROWTH_MAX
-    finally:
-        for connection in connections:
-            connection.close()
-
-
-@pytest.mark.parametrize(
-    "text",
-    [b"POST / HT", b"POST / HTTP/1.1\r\nHost: x\r\nX-Sl"],
-    ids=["line", "head"],
-)
-def test_half_open_head_is_closed(node, text):
-    with RawConnection(node.port) as connection:
-        connection.send(text)
-        assert connection.is_closed_within(HEADER_DEADLINE_SECONDS)
+    connections = connect(200)
+    for connection in connections:
+        connection.send(request_bytes("SendMessage", b"", Content_Length=str(1_500_000)))
+        connection.socket.setblocking(False)
+    for connection in connections:
+        with contextlib.suppress(OSError):
+            connection.socket.send(b"x" * 100_000)
+    time.sleep(0.5)
+    assert grown() < MEMORY_GROWTH_MAX
 
 
 @pytest.mark.timeout(200)
-def test_half_open_body_is_closed(node):
-    with RawConnection(node.port) as connection:
-        connection.send(request_bytes("SendMessage", b"", Content_Length="1000") + b'{"Queue')
-        assert connection.is_closed_within(60)
+def test_half_open_requests_are_closed(connect):
+    line, head, body = connect(3)
+    line.send(b"POST / HT")
+    head.send(b"POST / HTTP/1.1\r\nHost: x\r\nX-Sl")
+    body.send(request_bytes("SendMessage", b"", Content_Length="1000") + b'{"Queue')
+    assert line.is_closed_within(HEADER_DEADLINE_SECONDS)
+    assert head.is_closed_within(HEADER_DEADLINE_SECONDS)
+    assert body.is_closed_within(60)
 
 
 @pytest.mark.timeout(200)
-def test_slow_clients_do_not_disturb_others(node, queue):
+def test_slow_clients_do_not_disturb_others(node, queue, connect):
     """Two hundred clients that send a byte now and then; a good client notices nothing."""
-    url = queue().url
+    url, slow = queue().url, connect(200)
     request = request_bytes("SendMessage", {"QueueUrl": url, "MessageBody": "slow"})
-    slow = [RawConnection(node.port) for _ in range(200)]
-    try:
-        for position in range(20):
-            for connection in slow:
-                try:
-                    connection.send(request[position : position + 1])
-                except OSError:
-                    continue
-            began = time.monotonic()
-            answer = call(node, "SendMessage", {"QueueUrl": url, "MessageBody": "quick"})
-            assert answer.status == 200
-            # Had it waited for them, then until the node gives them up after five seconds.
-            assert time.monotonic() - began < size(4, 1)
-            time.sleep(0.05)
-    finally:
+    for position in range(20):
         for connection in slow:
-            connection.close()
+            with contextlib.suppress(OSError):
+                connection.send(request[position : position + 1])
+        began = time.monotonic()
+        assert call(node, "SendMessage", {"QueueUrl": url, "MessageBody": "quick"}).status == 200
+        # Had it waited for them, then until the node gives them up after five seconds.
+        assert time.monotonic() - began < size(4, 1)
+        time.sleep(0.05)
 
 
 def test_pipelined_and_keep_alive_requests_are_answered_in_order(node, queue):
@@ -334,13 +315,8 @@ def test_pipelined_and_keep_alive_requests_are_answered_in_order(node, queue):
         assert connection.call("ReceiveMessage", {"QueueUrl": url}).status == 200
 
 
-def test_idle_connections_are_many(node, grown):
+def test_idle_connections_are_many(connect, grown):
     """A thousand idle connections cost little while they are there."""
-    connections = [RawConnection(node.port) for _ in range(IDLE_CONNECTIONS)]
-    try:
-        # Connections are accepted in turn, so all others are there too.
-        assert connections[-1].call("ListQueues", {}).status == 200
-        assert grown() < IDLE_CONNECTIONS * IDLE_CONNECTION_BYTES_MAX
-    finally:
-        for connection in connections:
-            connection.close()
+    # Connections are accepted in turn, so all others are there too.
+    assert connect(IDLE_CONNECTIONS)[-1].call("ListQueues", {}).status == 200
+    assert grown() < IDLE_CONNECTIONS * IDLE_CONNECTION_BYTES_MAX

@@ -9,7 +9,7 @@ import pytest
 
 from squorum_tests.nodes.load import load
 from squorum_tests.size import LONG, size
-from squorum_tests.sqs import client
+from squorum_tests.sqs.topic import queue_at
 
 MESSAGES = size(60_000, 1_000_000)
 GROUPS = size(6_000, 100_000)
@@ -30,14 +30,6 @@ BUDGET_ARGUMENTS = (
 
 def resident_mib(node) -> float:
     return node.resident_bytes() / MIB
-
-
-def visible(node, queue: str) -> int:
-    sqs = client.sqs(node.endpoint)
-    url = sqs.get_queue_url(QueueName=queue)["QueueUrl"]
-    names = ["ApproximateNumberOfMessages"]
-    answer = sqs.get_queue_attributes(QueueUrl=url, AttributeNames=names)
-    return int(answer["Attributes"]["ApproximateNumberOfMessages"])
 
 
 def empty_rate(node, queue: str, common: dict) -> float:
@@ -66,7 +58,7 @@ def test_backlog_costs_no_memory(make_node, groups):
 
     sent = load("send", own_node, queue, messages=MESSAGES, **common)
     assert sent["sent"] == MESSAGES
-    assert visible(own_node, queue) == MESSAGES
+    assert queue_at(own_node.endpoint, queue).counters()[0] == MESSAGES
     left = resident_mib(own_node)
     print(f"RSS MiB: {idle:.0f} idle, {left:.0f} with {MESSAGES}; budget {budget:.0f}")
     assert left <= budget + GROWTH_MAX_MIB
@@ -86,7 +78,7 @@ def test_backlog_costs_no_memory(make_node, groups):
 
     drained = load("drain", own_node, queue, messages=MESSAGES, **common)
     assert_clean(drained)
-    assert visible(own_node, queue) == 0
+    assert queue_at(own_node.endpoint, queue).counters()[0] == 0
     after = resident_mib(own_node)
     drain_rate = drained["messages_per_second"]
     print(f"drain {drain_rate:.0f}/s, RSS {after:.0f} MiB")

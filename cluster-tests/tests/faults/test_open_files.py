@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from squorum_tests.nodes.cluster import peers_on_loopback
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
+from squorum_tests.waiting import wait_for
 
 CONNECTIONS = 1040
 REQUEST = b"GET /health/live HTTP/1.1\r\nHost: squorum\r\n\r\n"

@@ -9,6 +9,7 @@ import pytest
 
 from squorum_tests.faults import ext4_image
 from squorum_tests.size import seed, size
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.profile import Profile
 from squorum_tests.workloads.workload import judge, running
 
@@ -68,10 +69,7 @@ def test_a_failed_sync_ends_the_process(disk, node_on_disk):
         time.sleep(0.5)
         disk.cut_power()
         cut = time.monotonic()
-        deadline = time.monotonic() + 10
-        while node_on_disk.is_running() and time.monotonic() < deadline:
-            time.sleep(0.02)
-        assert not node_on_disk.is_running(), "the node goes on without a disk"
+        wait_for(lambda: not node_on_disk.is_running(), seconds=10)
         # Whoever has an answer notes it now.
         time.sleep(0.3)
         assert [send for send in workload.history.sends if send.acked and send.started > cut] == []

@@ -1,121 +1,85 @@
 """What a restart keeps, and that a data directory has one owner."""
 
 import subprocess
-import time
 
 import pytest
 
+from squorum_tests.faults.wall_clock import WallClock
 from squorum_tests.nodes.node import free_port
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import queue_on
 from squorum_tests.workloads.promptness import assert_prompt, best_of_three
 
 
-def sqs_of(node):
-    return client.sqs(node.endpoint)
-
-
-def receive(sqs, url, **parameters):
-    parameters.setdefault("MaxNumberOfMessages", 10)
-    return sqs.receive_message(QueueUrl=url, **parameters).get("Messages", [])
-
-
 @pytest.fixture(params=["SIGKILL", "SIGTERM"])
 def restart(request, own_node):
-    """Restarts the node, which may be down for a while, and gives a new client."""
+    """Restarts the node, and gives a new client."""
 
-    def again(down_seconds: float = 0.0):
+    def again():
         if request.param == "SIGKILL":
             own_node.kill()
         else:
             assert own_node.stop() == 0
-        time.sleep(down_seconds)
         assert own_node.start() <= own_node.start_bar(2.0)
-        return sqs_of(own_node)
+        return client.sqs(own_node.endpoint)
 
     return again
 
 
+@pytest.mark.core
 def test_queues_messages_and_flights_survive(own_node, restart):
-    sqs = sqs_of(own_node)
-    url = sqs.create_queue(QueueName="kept", Attributes={"VisibilityTimeout": "41"})["QueueUrl"]
-    sqs.create_queue(QueueName="dropped")
-    sqs.delete_queue(QueueUrl=sqs.get_queue_url(QueueName="dropped")["QueueUrl"])
+    queue = queue_on(own_node, "kept", VisibilityTimeout="41")
+    queue_on(own_node, "dropped").delete_queue()
     for body in ("flying", "deleted", "waiting"):
-        sqs.send_message(QueueUrl=url, MessageBody=body)
-    sqs.send_message(QueueUrl=url, MessageBody="delayed", DelaySeconds=600)
-    taken = {m["Body"]: m for m in receive(sqs, url, MaxNumberOfMessages=10)}
-    for body in ("deleted", "waiting"):
-        handle = taken[body]["ReceiptHandle"]
-        if body == "deleted":
-            sqs.delete_message(QueueUrl=url, ReceiptHandle=handle)
-        else:
-            sqs.change_message_visibility(QueueUrl=url, ReceiptHandle=handle, VisibilityTimeout=0)
+        queue.send(body)
+    queue.send("delayed", DelaySeconds=600)
+    taken = {message["Body"]: message for message in queue.receive()}
+    queue.delete(taken["deleted"])
+    queue.change(taken["waiting"], 0)
 
-    sqs = restart()
+    queue.sqs = restart()
 
-    assert [u.rsplit("/", 1)[1] for u in sqs.list_queues()["QueueUrls"]] == ["kept"]
-    attributes = sqs.get_queue_attributes(QueueUrl=url, AttributeNames=["All"])["Attributes"]
-    assert attributes["VisibilityTimeout"] == "41"
-    assert attributes["ApproximateNumberOfMessages"] == "1"
-    assert attributes["ApproximateNumberOfMessagesNotVisible"] == "1"
-    assert attributes["ApproximateNumberOfMessagesDelayed"] == "1"
-    (waiting,) = receive(sqs, url, MessageSystemAttributeNames=["ApproximateReceiveCount"])
-    assert waiting["Body"] == "waiting"
-    assert waiting["MessageId"] == taken["waiting"]["MessageId"]
+    assert queue.sqs.list_queues()["QueueUrls"] == [queue.url]
+    assert (queue.attributes()["VisibilityTimeout"], queue.counters()) == ("41", (1, 1, 1))
+    (waiting,) = queue.receive()
+    assert (waiting["Body"], waiting["MessageId"]) == ("waiting", taken["waiting"]["MessageId"])
     assert waiting["Attributes"]["ApproximateReceiveCount"] == "2"
-    # A handle from before the restart is as good as ever.
-    sqs.delete_message(QueueUrl=url, ReceiptHandle=taken["flying"]["ReceiptHandle"])
-    sqs.delete_message(QueueUrl=url, ReceiptHandle=waiting["ReceiptHandle"])
-    counters = sqs.get_queue_attributes(QueueUrl=url, AttributeNames=["All"])["Attributes"]
-    assert counters["ApproximateNumberOfMessagesNotVisible"] == "0"
+    # A handle from before the restart is still valid.
+    queue.delete(taken["flying"])
+    queue.delete(waiting)
+    assert queue.counters() == (0, 0, 1)
 
 
 def test_visibility_timeout_goes_on_while_the_node_is_down(own_node, restart):
-    short, long = queue_on(own_node, "short"), queue_on(own_node, "long")
-    received = time.monotonic()
-    for queue, seconds in ((short, 4), (long, 8)):
-        queue.send()
+    queue = queue_on(own_node, "jobs")
+    for seconds in (600, 7200):
+        queue.send(str(seconds))
         queue.receive_one(VisibilityTimeout=seconds)
-
-    short.sqs = long.sqs = restart(down_seconds=5.0)
-
-    # A timeout that had stood still, or begun again, would have four more seconds to run.
-    assert len(short.receive()) == 1
-    long.receive_one(wait=20)
-    assert time.monotonic() - received >= 7.9
+    (clock := WallClock(own_node.directory / "clock")).set(3600)
+    own_node.environment |= clock.environment
+    queue.sqs = restart()
+    assert queue.bodies() == ["600"]
 
 
+@pytest.mark.core
 def test_deduplication_and_order_survive(own_node, restart):
-    sqs = sqs_of(own_node)
-    attributes = {"FifoQueue": "true", "VisibilityTimeout": "60"}
-    url = sqs.create_queue(QueueName="kept.fifo", Attributes=attributes)["QueueUrl"]
-
-    def send(sqs, body, group, deduplication_id):
-        return sqs.send_message(
-            QueueUrl=url,
-            MessageBody=body,
-            MessageGroupId=group,
-            MessageDeduplicationId=deduplication_id,
-        )
-
-    first = send(sqs, "a1", "a", "one")
-    send(sqs, "b1", "b", "two")
-    send(sqs, "a2", "a", "three")
-    (locked,) = receive(sqs, url, MaxNumberOfMessages=1)
+    queue = queue_on(own_node, "kept.fifo", FifoQueue="true", VisibilityTimeout="60")
+    first = queue.send("a1", "a", "one")
+    queue.send("b1", "b", "two")
+    queue.send("a2", "a", "three")
+    locked = queue.receive_one()
     assert locked["Body"] == "a1"
 
-    sqs = restart()
+    queue.sqs = restart()
 
-    again = send(sqs, "other body", "a", "one")
+    again = queue.send("other body", "a", "one")
     assert again["MessageId"] == first["MessageId"]
     assert again["SequenceNumber"] == first["SequenceNumber"]
     # The group stays locked, other groups are free.
-    assert [m["Body"] for m in receive(sqs, url)] == ["b1"]
-    sqs.delete_message(QueueUrl=url, ReceiptHandle=locked["ReceiptHandle"])
-    assert [m["Body"] for m in receive(sqs, url)] == ["a2"]
-    later = send(sqs, "a3", "a", "four")
-    assert int(later["SequenceNumber"]) > int(first["SequenceNumber"])
+    assert queue.bodies() == ["b1"]
+    queue.delete(locked)
+    assert queue.bodies() == ["a2"]
+    assert int(queue.send("a3", "a", "four")["SequenceNumber"]) > int(first["SequenceNumber"])
 
 
 @best_of_three
@@ -125,8 +89,7 @@ def test_restart_is_quick_when_idle(own_node):
 
 
 def test_second_process_on_the_data_directory_is_refused(own_node):
-    sqs = sqs_of(own_node)
-    url = sqs.create_queue(QueueName="mine")["QueueUrl"]
+    queue = queue_on(own_node, "mine")
     command = own_node.command()
     command[command.index("--listen") + 1] = f"127.0.0.1:{free_port()}"
     command[command.index("--admin-listen") + 1] = f"127.0.0.1:{free_port()}"
@@ -138,5 +101,5 @@ def test_second_process_on_the_data_directory_is_refused(own_node):
     assert second.returncode not in (0, -6), "refused, and not by a panic"
     assert "in use by another process" in second.stdout + second.stderr
     assert "panicked" not in second.stdout + second.stderr
-    sqs.send_message(QueueUrl=url, MessageBody="undisturbed")
-    assert len(receive(sqs, url)) == 1
+    queue.send("undisturbed")
+    assert queue.bodies() == ["undisturbed"]

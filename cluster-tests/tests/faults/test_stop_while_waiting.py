@@ -7,6 +7,7 @@ import pytest
 
 from squorum_tests.nodes.node import free_port
 from squorum_tests.size import seed, size
+from squorum_tests.waiting import wait_for
 
 ROUNDS = size(6, 60)
 AT_ONCE = 6
@@ -35,8 +36,7 @@ def test_it_ends_in_order(make_node):
         for node in nodes:
             node.spawn()
         for node in nodes:
-            while not is_up(node):
-                assert node.is_running(), node.log_tail()
+            wait_for(lambda node=node: is_up(node), interval=0.01)
         time.sleep(chance.uniform(0, SECONDS_MAX))
         codes += [node.stop() for node in nodes]
     assert set(codes) == {0}, "\n".join(node.log_tail(3) for node in nodes)

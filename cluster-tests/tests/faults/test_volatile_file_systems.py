@@ -5,7 +5,7 @@ import os
 import pytest
 
 from squorum_tests.nodes.cluster import Cluster, peers_on_loopback
-from squorum_tests.programs.background import wait_for
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="mounting needs root")
 

@@ -20,8 +20,7 @@ class Scene:
 @pytest.fixture
 def make_scene(make_large_cluster, tmp_path, request):
     def make(nodes=3, prepare=lambda _cluster: None):
-        factor, shards = (3 if nodes > 3 else None), ("--shards", str(nodes))
-        cluster = make_large_cluster(nodes, nodes, replication_factor=factor, arguments=shards)
+        cluster = make_large_cluster(nodes, nodes, arguments=("--shards", str(nodes)))
         function = Function("handler", host=host_address(cluster.places[0].host)).__enter__()
         request.addfinalizer(function.__exit__)
         for node in cluster.nodes:

@@ -6,8 +6,8 @@ import time
 import pytest
 
 from squorum_tests.nodes.cluster import CLUSTER_PORT
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.placed import through
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.service import ADAPT_SECONDS, finding_codes, leader_counts, probing
 
 

@@ -9,10 +9,10 @@ import pytest
 
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.leaders import wait_for_leader, wait_for_meta_leader
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.placed import create_queue, through
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.probe import SendProbe
 from squorum_tests.workloads.service import finding_codes, probing
 
@@ -22,7 +22,7 @@ ROUND_TRIP_SECONDS = 0.4
 @pytest.mark.long("every request takes a second")
 def test_a_cluster_spans_regions(make_large_cluster, tmp_path, monkeypatch):
     arguments = ("--max-round-trip-ms", "500", "--shards", "3")
-    cluster = make_large_cluster(3, 3, replication_factor=None, arguments=arguments)
+    cluster = make_large_cluster(3, 3, arguments=arguments)
     for index, node in enumerate(cluster.nodes):
         node.found_closed()
         keys.use_cluster_certificate(node, tmp_path / "tls", f"node{index}")
@@ -81,7 +81,7 @@ def test_a_round_trip_above_the_setting_is_reported(make_scene, round_trip_secon
 @pytest.mark.long("measures time")
 def test_a_backlog_from_three_zones_is_delivered_in_nearly_its_order(make_large_cluster):
     """Every node receives 50 messages a second, and one node consumes at most 100."""
-    cluster = make_large_cluster(3, 3, replication_factor=None)
+    cluster = make_large_cluster(3, 3)
     cluster.links.delay(0.01)
     cluster.start()
     cluster.wait_until_leaders_are_even()

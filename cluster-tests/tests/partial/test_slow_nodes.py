@@ -10,7 +10,7 @@ from squorum_tests.faults.slow_disk import syncs_take
 from squorum_tests.machines import cpu_quota
 from squorum_tests.nodes.leaders import wait_for_meta_leader
 from squorum_tests.nodes.load import loading
-from squorum_tests.programs.background import wait_for
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.service import (
     ADAPT_SECONDS,
     finding_codes,

@@ -8,9 +8,9 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from squorum_tests.nodes.load import load
-from squorum_tests.programs.background import wait_for
 from squorum_tests.size import size
 from squorum_tests.sqs import access_keys
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.service import probing, queue_on_each_shard
 
 PAIRS = size(3, 100)
@@ -29,7 +29,7 @@ def post_at_once(cluster, path, bodies):
 
 def test_only_one_of_three_nodes_holds_a_permit(make_large_cluster):
     arguments = ("--shards", "2", "--stop-wait-seconds", "120")
-    cluster = make_large_cluster(3, replication_factor=None, arguments=arguments)
+    cluster = make_large_cluster(3, arguments=arguments)
     cluster.start()
     for pair in range(PAIRS):
         asking = cluster.others(pair % 3)
@@ -61,7 +61,7 @@ def test_only_one_of_three_nodes_holds_a_permit(make_large_cluster):
 
 
 def test_a_single_node_has_nothing_to_wait_for(make_large_cluster):
-    cluster = make_large_cluster(1, replication_factor=None)
+    cluster = make_large_cluster(1)
     cluster.start()
     answer = prepare_stop(cluster, 0, "--wait")
     assert answer.returncode == 3, answer
@@ -105,7 +105,7 @@ def test_a_permit_does_not_delay_the_removal_of_its_holder(make_large_cluster):
 @pytest.mark.timeout(900)
 def test_a_rolling_restart_waits_for_snapshots(make_large_cluster, figures):
     arguments = ("--shards", "3", "--log-retention-mib", "1", "--checkpoint-mib", "8")
-    cluster = make_large_cluster(3, replication_factor=None, arguments=arguments)
+    cluster = make_large_cluster(3, arguments=arguments)
     cluster.start()
     queues, gaps, waits = queue_on_each_shard(cluster), [], []
     for node in cluster.members * 2:
@@ -130,14 +130,14 @@ def test_a_rolling_restart_waits_for_snapshots(make_large_cluster, figures):
 def test_status_explains_a_lost_majority_to_a_caller_with_an_access_key(
     make_large_cluster, monkeypatch
 ):
-    cluster = make_large_cluster(3, replication_factor=None, arguments=("--shards", "1"))
+    cluster = make_large_cluster(3, arguments=("--shards", "1"))
     for node in cluster.nodes:
         node.found_closed()
     cluster.start()
     for name, value in access_keys.ROOT.environment.items():
         monkeypatch.setenv(name, value)
     cluster.kill(1, 2)
-    wait_for(lambda: "reach a majority" in cluster.nodes[0].admin_get("/health/ready")[1])
+    wait_for(lambda: "reach a majority" in cluster.nodes[0].readiness())
     status = cluster.command(0, "status")
     # Both the full report and the short one for a key that cannot be verified have this headline.
     assert status.stdout.startswith("UNAVAILABLE: "), status.stdout + status.stderr

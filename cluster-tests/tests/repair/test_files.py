@@ -7,11 +7,11 @@ import re
 import pytest
 
 from squorum_tests.faults import damage
-from squorum_tests.nodes.cluster import verdict_of
+from squorum_tests.nodes.cluster import health_of
 from squorum_tests.nodes.replicas import wait_until_equal
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import bulk
 from squorum_tests.sqs.queue import queue_on
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(600)
 
@@ -52,13 +52,13 @@ HARMS = {
     "deleted": lambda path: path.unlink(),
 }
 SHORT = {
-    ("body", "deleted", "stopped"),
-    ("segment", "flipped", "running"),
-    ("table", "flipped", "running"),
-    ("id", "flipped", "stopped"),
+    ("body", "deleted", "stopped"): pytest.mark.core,
+    ("segment", "flipped", "running"): (),
+    ("table", "flipped", "running"): (),
+    ("id", "flipped", "stopped"): (),
 }
 CASES = [
-    case if case in SHORT else pytest.param(*case, marks=pytest.mark.long("another case"))
+    pytest.param(*case, marks=SHORT.get(case, pytest.mark.long("another case")))
     for case in itertools.product(FILES, HARMS, ("running", "stopped"))
 ]
 
@@ -69,7 +69,7 @@ def wait_until_repaired(cluster, node):
     def is_repaired():
         if not node.is_running():
             node.spawn()
-        return all(verdict_of(it) == "well" for it in cluster.nodes)
+        return all(health_of(it) == "healthy" for it in cluster.nodes)
 
     wait_for(is_repaired)
 

@@ -8,11 +8,11 @@ import uuid
 import pytest
 
 from squorum_tests.faults.damage import flip
-from squorum_tests.programs.background import wait_for
 from squorum_tests.size import size
 from squorum_tests.sqs import bulk
 from squorum_tests.sqs.client import sqs_of_users
 from squorum_tests.sqs.queue import Queue, queue_on
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(3600)
 
@@ -49,6 +49,7 @@ def consume(node, url):
     return sorted(bodies)
 
 
+@pytest.mark.core
 def test_a_single_node_does_not_start_without_acknowledged_messages(start_node):
     node = start_node()
     node.expected_errors.append(DATA_LOSS)
@@ -79,7 +80,7 @@ def test_a_damaged_node_and_an_outdated_one_elect_no_leader(start_cluster):
         flip(*(place := place_in_tail(damaged, bodies)))
         damaged.spawn()
         outdated.spawn()
-        wait_for(lambda it=damaged: DATA_LOSS.search(it.admin_get("/health/ready")[1]))
+        wait_for(lambda it=damaged: DATA_LOSS.search(it.readiness()))
         assert not outdated.is_ready()
         # A rebuild takes a while, so most rounds undo the damage instead.
         if not (rebuilds := number % 20 == 0):

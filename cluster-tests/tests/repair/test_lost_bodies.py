@@ -8,13 +8,13 @@ import pytest
 from squorum_tests.faults import damage
 from squorum_tests.faults.fake_kms import FakeKms
 from squorum_tests.nodes.cluster import output_of
-from squorum_tests.nodes.released import REPAIR_LEVEL, newest_below
-from squorum_tests.programs.background import wait_for
+from squorum_tests.nodes.released import RELEASES
 from squorum_tests.programs.web_endpoint import Response, WebEndpoint
 from squorum_tests.sqs import bulk
 from squorum_tests.sqs.queue import queue_on
 from squorum_tests.sqs.topic import Topic, sns_at
 from squorum_tests.sqs.web_subscriber import WebSubscriber
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(600)
 
@@ -68,7 +68,7 @@ def test_ten_damaged_bodies_on_a_single_node(start_node, repository):
     assert listed(repository.create(node)["backup"]) == lost
     assert damage.named(damage.scrub(node, status=1)) == lost
     wait_for(lambda: "messages-damaged" in [it["code"] for it in node.status()["findings"]])
-    assert node.status()["verdict"] != "well"
+    assert node.status()["health"] != "healthy"
     assert node.metric("squorum_damaged_messages") == 10
     node.kill()
     assert listed(repository.salvage(node.data_dir)["backup"]) == lost
@@ -87,7 +87,7 @@ def test_ten_damaged_bodies_on_a_single_node(start_node, repository):
     delete(node, ordered, lost & set(in_order))
     assert set(consume(ordered, len(waiting - lost))) == waiting - lost
     assert damage.named(damage.scrub(node)) == set()
-    wait_for(lambda: node.status()["verdict"] == "well")
+    wait_for(lambda: node.status()["health"] == "healthy")
 
     repository.restore(target := start_node(expect_losses))
     assert damage.named(damage.scrub(target, status=1)) == lost
@@ -143,8 +143,7 @@ def test_a_lost_notification_of_an_http_subscription_can_be_deleted(make_node):
 
 
 def is_key_scan_complete(node):
-    _, text = node.admin_get("/keys?messages=true", 30)
-    return json.loads(text)["message_scan"]["is_complete"]
+    return node.admin_json("/keys?messages=true")["message_scan"]["is_complete"]
 
 
 def test_a_stub_may_need_any_kms_key(make_node):
@@ -160,8 +159,10 @@ def test_a_stub_may_need_any_kms_key(make_node):
         damage.scrub(node, status=1)
 
 
+@pytest.mark.released_binary
 def test_bodies_of_a_release_without_repairs_are_protected_after_the_upgrade(make_node):
-    node = make_node(program=newest_below(REPAIR_LEVEL).binary())
+    [release] = [it for it in RELEASES if it.version == "0.3.0"]
+    node = make_node(program=release.binary())
     # That release enables body files in the background, and does not report when it has done so.
     for seconds in (1, 3, 10):
         node.start()
@@ -174,7 +175,6 @@ def test_bodies_of_a_release_without_repairs_are_protected_after_the_upgrade(mak
     node.program = None
     expect_losses(node)
     node.start()
-    output_of(node, "upgrade", "finish")
     damage.scrub(node)
     lost = damage.in_files([node], sent)[0]
     node.kill()

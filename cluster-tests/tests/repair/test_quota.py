@@ -6,9 +6,9 @@ import pytest
 
 from squorum_tests.faults import damage
 from squorum_tests.faults.quota import Quota
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import bulk
 from squorum_tests.sqs.queue import queue_on
+from squorum_tests.waiting import wait_for
 
 
 @pytest.mark.parametrize("directory", ["state/bodies", "state"])
@@ -32,6 +32,6 @@ def test_a_node_survives_an_exceeded_quota(make_node, directory):
         wait_for(lambda: len(node.wait_for_log("Squorum is ready")) == 2)
     wait_for(node.is_ready)
     damage.scrub(node)
-    wait_for(lambda: node.status()["verdict"] == "well")
+    wait_for(lambda: node.status()["health"] == "healthy")
     delivered = bulk.drain(node.endpoint, queue)
     assert {it["MessageId"]: it["Body"] for it in delivered} == sent

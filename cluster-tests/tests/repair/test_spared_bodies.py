@@ -5,10 +5,11 @@ import json
 import pytest
 
 from squorum_tests.faults import damage
+from squorum_tests.nodes.cluster import output_of
 from squorum_tests.nodes.keys import use_master_keys
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import bulk
 from squorum_tests.sqs.queue import queue_on
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(600)
 
@@ -76,7 +77,7 @@ def test_encrypted_bodies_are_repaired(start_cluster):
 
 
 @pytest.mark.long("repeats the test on six nodes")
-def test_bodies_are_repaired_with_a_replication_factor(make_large_cluster):
+def test_bodies_are_repaired_on_more_nodes_than_replicas(make_large_cluster):
     cluster = make_large_cluster(6, arguments=("--shards", "6"))
     cluster.start()
     cluster.wait_until_settled()
@@ -96,8 +97,7 @@ def test_a_new_disk_gets_the_bodies_of_two_damaged_followers(start_cluster):
     damage.damage(cluster.nodes[other], ids[100:200])
     cluster.kill_and_wipe(leader)
     cluster.start_waiting(leader, through=one)
-    replaced = cluster.command(one, "node", "replace", lost)
-    assert replaced.returncode == 0, replaced.stderr
+    output_of(cluster.nodes[one], "node", "replace", lost)
     cluster.wait_until_well()
     damage.scrub(cluster.nodes[one])
 

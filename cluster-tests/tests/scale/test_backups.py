@@ -9,9 +9,9 @@ from squorum_tests.backup.flows import on_each_shard
 from squorum_tests.backup.load import Load
 from squorum_tests.backup.outcome import Expectation
 from squorum_tests.nodes.large_cluster import LargeCluster
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.node import Node
 from squorum_tests.size import size
+from squorum_tests.waiting import wait_for
 
 SHARDS = 4
 ARGUMENTS = ("--shards", str(SHARDS))
@@ -20,10 +20,8 @@ BODIES = ["first", "second"]
 
 @pytest.fixture
 def start(make_large_cluster):
-    def start(count: int, replication_factor: int | None = 3) -> LargeCluster:
-        cluster = make_large_cluster(
-            count, replication_factor=replication_factor, arguments=ARGUMENTS
-        )
+    def start(count: int) -> LargeCluster:
+        cluster = make_large_cluster(count, arguments=ARGUMENTS)
         cluster.start()
         cluster.wait_until_settled()
         return cluster
@@ -52,7 +50,7 @@ def have_caught_up(cluster: LargeCluster) -> bool:
     for status in (node.status() for node in cluster.running_nodes):
         for group in status["groups"]:
             own = (it for it in group["replicas"] if it["node"] == status["this_node"])
-            applied.setdefault(group["name"], set()).update(it["applied"] for it in own)
+            applied.setdefault(group["name"], set()).update(it["applied_index"] for it in own)
     return all(len(indexes) == 1 for indexes in applied.values())
 
 
@@ -73,7 +71,7 @@ def test_a_backup_of_many_nodes_is_complete_in_three(start, repository):
     assert backup["shards"] == SHARDS
     assert backup["added_shards"] >= len(queues) - SHARDS
 
-    target = start(3, replication_factor=None)
+    target = start(3)
     repository.restore(target.nodes[0])
     print(f"{expectation.check(target.nodes[1])} messages of the load were restored")
     check_bodies(target.nodes[2], queues)
@@ -82,7 +80,7 @@ def test_a_backup_of_many_nodes_is_complete_in_three(start, repository):
 
 @pytest.mark.long("starts and grows a second large cluster")
 def test_shards_that_a_backup_lacks_work_after_the_restore(start, repository):
-    source = start(3, replication_factor=None)
+    source = start(3)
     queues = fill_every_shard(source)
     repository.create(source.nodes[0])
     source.kill(*source.running)
@@ -104,7 +102,7 @@ def test_salvage_combines_partial_survivors_and_reports_a_missing_shard(start, r
     missing = [number for number, shard in enumerate(placement.shards) if shard.voters == lost]
     directories = [node.data_dir for node in source.nodes]
     survivors = [directories[index] for index in source.without_replica(0)]
-    settled(lambda: have_caught_up(source) or None, "a replica does not catch up")
+    wait_for(lambda: have_caught_up(source))
     source.kill(*source.running)
 
     report = repository.salvage(*directories)

@@ -6,7 +6,6 @@ import pytest
 
 from squorum_tests.size import seed, size
 from squorum_tests.sqs import client
-from squorum_tests.sqs.placed import create_queue, through
 from squorum_tests.workloads.continuity import assert_none, check_exceptions
 from squorum_tests.workloads.profile import Profile
 from squorum_tests.workloads.scenarios import histories
@@ -47,19 +46,3 @@ def test_a_join_and_a_drain_under_load(make_large_cluster):
         assert cluster.placement().voters[1:] == [remaining] * len(grown.shards)
         judge(workloads, ACKED_MIN)
         assert_none(check_exceptions(histories(workloads)))
-
-
-def test_a_sixth_member_needs_a_replication_factor(make_large_cluster):
-    cluster = make_large_cluster(5, replication_factor=None)
-    cluster.start()
-    name = create_queue(cluster)
-    through(cluster, 0, name).send("before")
-    (sixth,) = cluster.start_joining()
-    rejected = cluster.command(0, "node", "add", cluster.id_of(sixth))
-    assert rejected.returncode == 1
-    assert "--replication-factor" in rejected.stderr
-    assert {len(voters) for voters in cluster.placement().voters} == {5}
-
-    cluster.run("cluster", "set", "--replication-factor", "5")
-    cluster.add(sixth)
-    assert through(cluster, sixth, name).receive_one()["Body"] == "before"

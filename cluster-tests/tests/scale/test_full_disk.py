@@ -10,9 +10,9 @@ from squorum_tests.backup.contents import queue_of
 from squorum_tests.backup.flows import on_each_shard
 from squorum_tests.faults.disk_image import DiskImage, is_supported
 from squorum_tests.faults.full_disk import BODY_BYTES, FILL_DEADLINE_SECONDS, PAUSE_SECONDS
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.sqs.bulk import body_of
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.waiting import wait_for
 
 DISK_BYTES = 300 << 20
 NUMBERS = itertools.count()
@@ -53,21 +53,20 @@ def test_a_full_disk_rejects_only_the_large_queue_on_its_shards(disk, make_large
     large, small = (queue_of(gateway, name) for name in on_disk[:2])
     elsewhere = queue_of(gateway, next(name for name in names if name not in on_disk))
 
-    deadline = time.monotonic() + FILL_DEADLINE_SECONDS
-    while "this queue holds" not in (reason := rejection(large)):
-        assert time.monotonic() < deadline, reason
+    reason = wait_for(
+        lambda: rejection(large),
+        until=lambda it: "this queue holds" in it,
+        seconds=FILL_DEADLINE_SECONDS,
+        interval=0,
+    )
     assert f"the disk of node {cluster.id_of(0)}" in reason
-    settled(lambda: rejection(small, 100) == "" or None, "a small queue is rejected")
+    wait_for(lambda: rejection(small, 100) == "")
 
     # The node enters standby, and its shards keep accepting small queues without it.
     disk.fill()
-    settled(lambda: cluster.nodes[0].metric("squorum_disk_standby") or None, "no standby", 60)
+    wait_for(lambda: cluster.nodes[0].metric("squorum_disk_standby"))
     assert [rejection(elsewhere) for _ in range(20)] == [""] * 20
-    settled(lambda: rejection(small, 100) == "" or None, "standby blocks its shards", 60)
+    wait_for(lambda: rejection(small, 100) == "")
     disk.remove_filler()
     large.purge()
-    settled(
-        lambda: cluster.nodes[0].metric("squorum_disk_standby") == 0 or None,
-        "standby does not end",
-        60,
-    )
+    wait_for(lambda: cluster.nodes[0].metric("squorum_disk_standby") == 0)

@@ -11,7 +11,7 @@ import pytest
 from squorum_tests.machines import resolver
 from squorum_tests.machines.machine import Stalls
 from squorum_tests.nodes.large_cluster import ZONES, LargeCluster
-from squorum_tests.nodes.released import RELEASES, Release
+from squorum_tests.nodes.released import ROLLING_RELEASES, Release
 from squorum_tests.nodes.replicas import wait_until_equal
 from squorum_tests.size import seed
 from squorum_tests.sqs import client
@@ -82,8 +82,6 @@ def upgrade(cluster: LargeCluster) -> None:
         node.start()
         cluster.wait_until_well()
     cluster.run("upgrade", "finish")
-    cluster.run("cluster", "set", "--replication-factor", "3")
-    cluster.replication_factor = 3
 
 
 def publish_addresses(cluster: LargeCluster, indexes: list[int]) -> None:
@@ -113,9 +111,10 @@ def shrink(cluster: LargeCluster) -> None:
     cluster.wait_until_settled()
 
 
-@pytest.mark.parametrize("release", RELEASES, ids=str)
+@pytest.mark.released_binary
+@pytest.mark.parametrize("release", ROLLING_RELEASES, ids=str)
 def test_from_release(make_large_cluster, release, figures):
-    cluster = make_large_cluster(3, machines=9, replication_factor=None, zones=ZONES)
+    cluster = make_large_cluster(3, machines=9, zones=ZONES)
     start_release(cluster, release)
     held = hold_messages(cluster)
     run_seed = seed()

@@ -5,12 +5,12 @@ import itertools
 import pytest
 
 from squorum_tests.nodes.large_cluster import LargeCluster
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.migration import fill, finish, migrate, start
 from squorum_tests.sqs.controls import diagnosed
 from squorum_tests.sqs.placed import create_queue, through
 from squorum_tests.sqs.queue import code_of
 from squorum_tests.sqs.redrive import send_dead_letters
+from squorum_tests.waiting import wait_for
 
 pytestmark = [pytest.mark.xdist_group("scale"), pytest.mark.timeout(900)]
 

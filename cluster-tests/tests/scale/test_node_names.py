@@ -4,8 +4,8 @@ import pytest
 
 from squorum_tests.nodes.large_cluster import LargeCluster
 from squorum_tests.nodes.shell import Shell
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.access_keys import ROOT
+from squorum_tests.waiting import wait_for
 
 
 @pytest.fixture

@@ -5,22 +5,15 @@ import json
 import pytest
 
 from squorum_tests.nodes.large_cluster import LargeCluster
-from squorum_tests.nodes.released import PLACEMENT_LEVEL, newest_below
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.bulk import entry_of
 from squorum_tests.sqs.placed import HIGH_THROUGHPUT, create_queue, through
 from squorum_tests.sqs.topic import RAW, Topic, sns_at
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(900)
 
 MESSAGE_BYTES = 64 << 10
 BATCHES_MAX = 200
-
-
-def rejection(cluster: LargeCluster, *arguments: str) -> str:
-    result = cluster.command(cluster.running[0], "cluster", *arguments)
-    assert result.returncode == 1, result.stdout
-    return result.stderr
 
 
 def output(cluster: LargeCluster, *arguments: str) -> dict:
@@ -31,20 +24,17 @@ def active_partitions(cluster: LargeCluster, name: str) -> int | None:
     return json.loads(cluster.run("status", "--queue", name, "-o", "json"))["active_partitions"]
 
 
-def set_the_replication_factor(cluster: LargeCluster) -> None:
+def lower_the_replication_factor(cluster: LargeCluster) -> None:
     set_three = ("set", "--replication-factor", "3")
-    assert "no replication factor" in cluster.run("cluster", "rebalance")
-    assert "no replication factor" in rejection(cluster, "rebalance", "pause")
     assert cluster.nodes[0].admin_post("/cluster", {"replication_factor": 4})[0] == 400
     preview = output(cluster, *set_three, "--dry-run")
     assert {move["reason"] for move in preview["planned"]} == {"surplus"}
-    assert "from 4 to 3" in rejection(cluster, *set_three)
-    assert cluster.rebalancing()["replication_factor"] is None
+    assert "from 4 to 3" in cluster.fail("cluster", *set_three)
+    assert cluster.rebalancing()["replication_factor"] == 5
 
     cluster.run("cluster", *set_three, "--yes")
     assert "BALANCED" in cluster.run("cluster", "rebalance", "status", "--wait")
     assert cluster.rebalancing()["shard_count"] == preview["planned_shard_count"] == 11
-    cluster.replication_factor = 3
 
 
 def move_a_replica(cluster: LargeCluster, shard: int) -> None:
@@ -52,8 +42,8 @@ def move_a_replica(cluster: LargeCluster, shard: int) -> None:
     source = cluster.with_replica(shard)[0]
     move = ("move", f"shard-{shard}", "--from", f"node{source}", "--to")
     cluster.run("cluster", "rebalance", "pause")
-    assert "already a voter" in rejection(cluster, *move, f"node{source}")
-    assert "no member is named" in rejection(cluster, *move, "nowhere")
+    assert "already a voter" in cluster.fail("cluster", *move, f"node{source}")
+    assert "no member is named" in cluster.fail("cluster", *move, "nowhere")
     cluster.run("cluster", *move, f"node{spare}")
     wait_for(lambda: not cluster.rebalancing()["moving"])
     wait_for(lambda: cluster.without_replica(shard) == [source])
@@ -71,17 +61,15 @@ def widen_with_a_backlog(cluster: LargeCluster, name: str) -> None:
     wait_for(lambda: queue.send("more") and active_partitions(cluster, name) > 1)
 
 
-def test_an_existing_cluster_gets_a_replication_factor(make_large_cluster):
-    cluster = make_large_cluster(4, replication_factor=None, arguments=("--replace-after", "5"))
+def test_a_lower_factor_spreads_the_shards_and_keeps_the_queues(make_large_cluster):
+    cluster = make_large_cluster(4, replication_factor=5, arguments=("--replace-after", "5"))
     cluster.start()
     old = create_queue(cluster, ".fifo")
     topic = Topic(sns_at(cluster.endpoints[0]), "old.fifo")
     topic.subscribe(through(cluster, 0, old), **RAW)
     original = topic.publish("before", group="g", id="1")
     old_standard = create_queue(cluster)
-    assert active_partitions(cluster, old_standard) is None
-
-    set_the_replication_factor(cluster)
+    lower_the_replication_factor(cluster)
     cluster.wait_until_settled()
     # The topic still deduplicates on its original shard, although there are more shards now.
     assert topic.publish("again", group="g", id="1")["MessageId"] == original["MessageId"]
@@ -98,20 +86,3 @@ def test_an_existing_cluster_gets_a_replication_factor(make_large_cluster):
     wait_for(lambda: all(lost not in voters for voters in cluster.placement().voters))
     assert {len(voters) for voters in cluster.placement().voters} == {3}
     assert through(cluster, 0, old).receive_one()["Body"] == "before"
-
-
-def test_a_replication_factor_needs_a_finished_upgrade(make_large_cluster):
-    cluster = make_large_cluster(1, replication_factor=None)
-    (node,) = cluster.nodes
-    node.program, node.arguments = newest_below(PLACEMENT_LEVEL).binary(), ()
-    node.start()
-    set_three = ("set", "--replication-factor", "3")
-    assert "older" in rejection(cluster, *set_three)
-
-    assert node.stop() == 0
-    node.program = None
-    node.start()
-    assert "squorum upgrade finish" in rejection(cluster, *set_three)
-    assert "squorum upgrade finish" in rejection(cluster, *set_three, "--dry-run")
-    cluster.run("upgrade", "finish")
-    assert output(cluster, *set_three)["replication_factor"] == 3

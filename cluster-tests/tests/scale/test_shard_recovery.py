@@ -8,13 +8,13 @@ import pytest
 
 from squorum_tests.faults.fake_kms import FakeKms
 from squorum_tests.nodes.large_cluster import EXIT_DEADLINE_SECONDS, LargeCluster
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.programs.documents import commands
 from squorum_tests.sqs import client
 from squorum_tests.sqs.placed import ATTEMPTS_MAX
 from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.redrive import move_back, send_dead_letters
 from squorum_tests.sqs.topic import RAW, Topic, sns_at
+from squorum_tests.waiting import wait_for
 
 pytestmark = [pytest.mark.xdist_group("scale"), pytest.mark.timeout(900)]
 
@@ -54,10 +54,9 @@ def place(cluster: LargeCluster, shard: int, indexes: set[int]) -> None:
 
     for old, new in zip(voters() - indexes, indexes - voters(), strict=True):
         cluster.run("cluster", "move", f"shard-{shard}", f"--from=node{old}", f"--to=node{new}")
-        settled(
-            lambda new=new: (new in voters() and not cluster.rebalancing()["moving"]) or None,
-            "the replica did not move",
-            MOVE_SECONDS,
+        wait_for(
+            lambda new=new: new in voters() and not cluster.rebalancing()["moving"],
+            seconds=MOVE_SECONDS,
         )
 
 
@@ -111,7 +110,7 @@ def wait_until_replicated(cluster: LargeCluster, index: int, shard: int) -> None
         return {it["node"]: it["applied_index"] for it in group["replicas"]}
 
     newest = max(it or 0 for it in applied().values())
-    settled(lambda: (applied()[cluster.id_of(index)] or 0) >= newest or None, "the replica lags")
+    wait_for(lambda: (applied()[cluster.id_of(index)] or 0) >= newest)
 
 
 def count_transfers(cluster: LargeCluster) -> float:
@@ -119,8 +118,7 @@ def count_transfers(cluster: LargeCluster) -> float:
 
 
 def is_key_scan_complete(cluster: LargeCluster) -> bool:
-    _, text = cluster.running_nodes[0].admin_get("/keys?messages=true", WAIT_SECONDS)
-    return json.loads(text)["message_scan"]["is_complete"]
+    return cluster.running_nodes[0].admin_json("/keys?messages=true")["message_scan"]["is_complete"]
 
 
 def refusal(cluster: LargeCluster, *arguments: str) -> str:
@@ -197,7 +195,7 @@ def test_lost_shards_are_recovered(kms, make_large_cluster, tmp_path, lost_count
     kept.set(DelaySeconds=0, MessageRetentionPeriod=3600)
     check_flows("before")
     # A transfer whose acknowledgment is still on its way would be repeated after the recovery.
-    settled(lambda: count_transfers(cluster) == 0 or None, "a transfer is not acknowledged")
+    wait_for(lambda: count_transfers(cluster) == 0)
     lost = [*roles.lost, roles.third][:lost_count]
     if roles.third not in lost:
         wait_until_replicated(cluster, roles.third, EXPOSED)
@@ -226,7 +224,7 @@ def test_lost_shards_are_recovered(kms, make_large_cluster, tmp_path, lost_count
     cluster.wait_until_settled()
     cluster.run("backup", "create", str(tmp_path / "backup"))
     cluster.run("backup", "verify", str(tmp_path / "backup"))
-    settled(lambda: is_key_scan_complete(cluster) or None, "the key scan stays incomplete")
+    wait_for(lambda: is_key_scan_complete(cluster))
     check_flows("after")
     source, dead = pairs[0]
     send(source, "again")

@@ -9,9 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.load import load
-from squorum_tests.programs.background import wait_for
 from squorum_tests.size import LONG, size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import delete_all, in_parallel, wait_until_empty
@@ -20,6 +18,7 @@ from squorum_tests.sqs.placed import HIGH_THROUGHPUT, create_queue, remote_clien
 from squorum_tests.sqs.queue import Queue, code_of, refused
 from squorum_tests.sqs.redrive import move_back, send_dead_letters
 from squorum_tests.sqs.topic import RAW, Topic, sns_at
+from squorum_tests.waiting import wait_for
 
 pytestmark = [pytest.mark.xdist_group("scale"), pytest.mark.timeout(900)]
 both_types = pytest.mark.parametrize("suffix", ["", ".fifo"], ids=["standard", "fifo"])
@@ -49,6 +48,7 @@ def consume(queues: list[Queue], count: int) -> list[str]:
     return bodies
 
 
+@pytest.mark.core
 def test_each_shard_has_one_replica_in_each_zone(six):
     placement = six.placement()
     for voters in placement.voters:
@@ -57,6 +57,7 @@ def test_each_shard_has_one_replica_in_each_zone(six):
     assert set(placement.replica_counts.values()) == {8}
 
 
+@pytest.mark.core
 @both_types
 def test_counters_and_short_polls_are_exact(six, suffix):
     one, two, three = queues = remote_clients(six, create_queue(six, suffix))
@@ -104,6 +105,7 @@ def test_polls_on_every_node_get_one_message_each(six):
     assert time.monotonic() - sent < WAIT_SECONDS / 2
 
 
+@pytest.mark.core
 @pytest.mark.parametrize("attributes", [{}, HIGH_THROUGHPUT], ids=["plain", "high-throughput"])
 def test_fifo_groups_stay_ordered_and_deduplicated(six, attributes):
     name = create_queue(six, ".fifo", **attributes)
@@ -144,6 +146,7 @@ def test_peek_and_purge(six, suffix):
     assert (three.counters(), three.receive()) == ((0, 0, 0), [])
 
 
+@pytest.mark.core
 @both_types
 def test_dead_letters_move_between_disjoint_nodes_and_back(six, suffix):
     shards = six.placement().shards
@@ -265,4 +268,4 @@ def test_a_shard_without_a_majority_affects_only_its_own_partitions(six):
     for name in (stuck, standard):
         queues = remote_clients(six, name)
         assert consume(queues, 1) == ["before"]
-        settled(lambda queues=queues: queues[0].counters() == (0, 0, 0) or None, "not empty")
+        wait_for(lambda queues=queues: queues[0].counters() == (0, 0, 0))

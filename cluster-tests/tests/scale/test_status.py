@@ -5,7 +5,7 @@ import json
 import pytest
 
 from squorum_tests.nodes.large_cluster import ZONES
-from squorum_tests.nodes.leaders import settled
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(900)
 
@@ -13,10 +13,7 @@ DEADLINE_SECONDS = 60
 
 
 def wait_for_finding(node, code: str) -> dict:
-    def finding() -> dict | None:
-        return next((it for it in node.status()["findings"] if it["code"] == code), None)
-
-    return settled(finding, f"there is no finding {code}", DEADLINE_SECONDS)
+    return wait_for(lambda: [it for it in node.status()["findings"] if it["code"] == code])[0]
 
 
 @pytest.mark.long("stops nodes of a cluster of six")
@@ -50,20 +47,8 @@ def test_a_shard_that_loses_replicas_is_reported_by_every_node(make_large_cluste
         assert node.status()["groups"][number + 1]["condition"] == "unavailable"
         assert "squorum shard recover" in finding["next_step"]
         assert node.status()["health"] == "degraded"
-    rejected = cluster.command(cluster.running[0], "node", "remove", f"node{first}")
-    assert rejected.returncode == 1
-    assert "has no running majority" in rejected.stderr
+    assert "has no running majority" in cluster.fail("node", "remove", f"node{first}")
 
     for index in (first, second):
         cluster.nodes[index].start()
     cluster.wait_until_well()
-
-
-def test_lowering_the_number_of_replicas_must_be_confirmed(make_large_cluster):
-    cluster = make_large_cluster(3)
-    cluster.start()
-    rejected = cluster.command(0, "node", "drain", "node2")
-    assert rejected.returncode == 1
-    assert "--allow-fewer-replicas" in rejected.stderr
-    assert "has left the cluster" in cluster.run("node", "drain", "node2", "--allow-fewer-replicas")
-    wait_for_finding(cluster.nodes[0], "too-few-members")

@@ -3,9 +3,9 @@
 import pytest
 
 from squorum_tests.nodes.large_cluster import ZONES
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.bulk import WORKERS, entry_of, in_parallel
 from squorum_tests.sqs.placed import create_queue, through
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.disk import state_bytes
 
 pytestmark = [pytest.mark.long("writes several GiB"), pytest.mark.timeout(1800)]

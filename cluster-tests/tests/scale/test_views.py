@@ -1,6 +1,5 @@
 """A node that lacks a queue's shard still monitors it, charges for it and finds its KMS key."""
 
-import json
 import re
 
 import pytest
@@ -9,43 +8,32 @@ from botocore.exceptions import ClientError
 from squorum_tests.backup.contents import new_queue, queue_of
 from squorum_tests.faults.fake_kms import FakeKms, arn_of
 from squorum_tests.nodes.large_cluster import LargeCluster
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.node import Node
 from squorum_tests.sqs.client import ACCOUNT
+from squorum_tests.waiting import wait_for
 
 NAME = "orders.fifo"
 BODY = "x" * 200_000
 # One more message of this size exceeds the quota of 1 MiB.
 MESSAGES = 5
 POISON_RECEIVES = 10
-WAIT_SECONDS = 60
-
-
-def get(node: Node, path: str) -> dict:
-    status, text = node.admin_get(path, 20)
-    assert status == 200, f"{path}: {status} {text}"
-    return json.loads(text)
 
 
 def listed(node: Node) -> dict:
-    return next(it for it in get(node, "/queues")["queues"] if it["name"] == NAME)
+    return next(it for it in node.admin_json("/queues")["queues"] if it["name"] == NAME)
 
 
 def scan(node: Node) -> tuple[int | None, bool]:
     """Returns the number of messages that need the queue's key, and whether that is certain."""
-    keys = get(node, "/keys?messages=true")
+    keys = node.admin_json("/keys?messages=true")
     counts = {key["key"]: key["messages"] for key in keys["kms_keys"]}
     return counts.get(arn_of("orders")), keys["message_scan"]["is_complete"]
 
 
-def eventually(condition, otherwise: str) -> None:
-    settled(lambda: condition() or None, otherwise, WAIT_SECONDS)
-
-
 def check_counts(cluster: LargeCluster, observer: Node) -> None:
     for node in cluster.running_nodes:
-        eventually(lambda node=node: listed(node)["visible"] == MESSAGES, "messages are missing")
-    shown = get(observer, f"/queues/{ACCOUNT}/{NAME}")
+        wait_for(lambda node=node: listed(node)["visible"] == MESSAGES)
+    shown = observer.admin_json(f"/queues/{ACCOUNT}/{NAME}")
     assert (shown["visible"], shown["sent"]["messages_last_minute"] > 0) == (MESSAGES, True)
 
     def exported() -> float:
@@ -54,14 +42,14 @@ def check_counts(cluster: LargeCluster, observer: Node) -> None:
         series = [it for it in lines if it.startswith("squorum_queue_messages{") and NAME in it]
         return sum(float(line.split()[-1]) for line in series)
 
-    eventually(lambda: exported() == MESSAGES, "the metrics do not add up")
+    wait_for(lambda: exported() == MESSAGES)
 
 
 def check_quota(observer: Node) -> None:
     def stored() -> float:
         return observer.metric("squorum_account_stored_bytes", account=ACCOUNT)
 
-    eventually(lambda: stored() // len(BODY) == MESSAGES, "the usage is not counted once")
+    wait_for(lambda: stored() // len(BODY) == MESSAGES)
     with pytest.raises(ClientError, match="max-stored-mib-per-account"):
         new_queue(observer, "other").send(BODY)
 
@@ -74,20 +62,18 @@ def check_diagnosis_and_history(holder: Node, observer: Node) -> None:
     def stuck() -> list[str]:
         return [problem["message_id"] for problem in listed(observer)["problems"]]
 
-    eventually(lambda: message["MessageId"] in stuck(), "the stuck message is not diagnosed")
+    wait_for(lambda: message["MessageId"] in stuck())
     for path in ("/history", f"/queues/{ACCOUNT}/{NAME}/history"):
-        eventually(lambda path=path: MESSAGES in get(observer, path)["visible"], f"{path} is empty")
+        wait_for(lambda path=path: MESSAGES in observer.admin_json(path)["visible"])
 
 
 def check_lost_shard(cluster: LargeCluster, shard: int, observer: Node) -> None:
     *majority, last = cluster.with_replica(shard)
     cluster.kill(*majority)
-    eventually(lambda: scan(observer) == (None, False), "a scan without the leader is trusted")
-    eventually(lambda: listed(observer)["visible"] == MESSAGES, "the last replica is not read")
+    wait_for(lambda: scan(observer) == (None, False))
+    wait_for(lambda: listed(observer)["visible"] == MESSAGES)
     cluster.kill(last)
-    eventually(
-        lambda: shard in get(observer, "/queues")["uncounted_shards"], "the gap is not reported"
-    )
+    wait_for(lambda: shard in observer.admin_json("/queues")["uncounted_shards"])
     assert listed(observer)["visible"] == 0
     for command in (["queue", "list"], ["queue", "show", NAME], ["top"]):
         output = cluster.command(cluster.nodes.index(observer), *command).stdout
@@ -114,6 +100,6 @@ def test_every_view_covers_the_shards_on_other_nodes(make_large_cluster):
 
         check_counts(cluster, observer)
         check_quota(observer)
-        eventually(lambda: scan(observer) == (MESSAGES, True), "the key seems to be unused")
+        wait_for(lambda: scan(observer) == (MESSAGES, True))
         check_diagnosis_and_history(holder, observer)
         check_lost_shard(cluster, shard, observer)

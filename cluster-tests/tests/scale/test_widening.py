@@ -2,10 +2,10 @@
 
 import pytest
 
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.load import loading
 from squorum_tests.nodes.node import Node
 from squorum_tests.sqs.placed import create_queue
+from squorum_tests.waiting import wait_for
 
 pytestmark = [pytest.mark.long("starts six nodes"), pytest.mark.timeout(600)]
 
@@ -26,8 +26,4 @@ def test_a_backlog_spreads_even_if_all_sends_use_the_leader(make_large_cluster):
     queue = create_queue(cluster)
     gateway = cluster.nodes[cluster.index_of(cluster.partitions(queue, 0)[0]["leader"])]
     with loading("send", gateway, queue, size=16 << 10, rate=100, connections=2):
-        settled(
-            lambda: all(map(led_messages, cluster.nodes)) or None,
-            "some nodes lead none of the messages",
-            SPREAD_SECONDS,
-        )
+        wait_for(lambda: all(map(led_messages, cluster.nodes)), seconds=SPREAD_SECONDS)

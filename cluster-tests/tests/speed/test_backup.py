@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 
 from squorum_tests.backup.repository import Directory
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.load import load
 from squorum_tests.reports.runs import median_and_range
 from squorum_tests.sqs.topic import queue_at
+from squorum_tests.waiting import wait_for
 
 pytestmark = [pytest.mark.long("measures speed, which needs an idle machine")]
 
@@ -109,7 +109,7 @@ def test_time_grows_linearly_and_memory_stays_flat(make_node, tmp_path):
 def test_clients_keep_their_throughput(cluster, tmp_path):
     """Runs with and without a backup alternate. The load uses all of the machine's CPU time."""
     cluster.wait_until_well()
-    settled(lambda: cluster.is_balanced() or None, "the leaders were not balanced")
+    wait_for(lambda: cluster.is_balanced())
     # A backup of this backlog lasts somewhat longer than one run of the load.
     fill(cluster.nodes, 330_000)
 

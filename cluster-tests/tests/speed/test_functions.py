@@ -7,7 +7,6 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from squorum_tests.machines.network import host_address
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.programs.function import Function
 from squorum_tests.reports.runs import TOO_BUSY, median_and_range
 from squorum_tests.sqs import client
@@ -16,6 +15,7 @@ from squorum_tests.sqs.mapping import Mapping, lambda_at
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.raw_http import RawConnection, request_bytes
 from squorum_tests.sqs.topic import queue_arn, queue_at
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.function_speed import counting_function, poller, take_calls
 
 pytestmark = [pytest.mark.long("measures speed, which needs an idle machine")]
@@ -56,7 +56,7 @@ def start(cluster, function_url: str) -> None:
         node.arguments += ("--function", f"work={function_url}")
     cluster.start()
     cluster.wait_until_well()
-    settled(lambda: cluster.is_balanced() or None, "the leaders were not balanced")
+    wait_for(lambda: cluster.is_balanced())
 
 
 def report(name: str, runs: list[float], digits: int = 2) -> float:

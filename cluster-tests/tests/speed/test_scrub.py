@@ -7,8 +7,8 @@ import pytest
 
 from squorum_tests.nodes.cluster import output_of
 from squorum_tests.nodes.load import load
-from squorum_tests.programs.background import wait_for
 from squorum_tests.reports.runs import median_and_range
+from squorum_tests.waiting import wait_for
 
 pytestmark = [pytest.mark.long("measures speed, which needs an idle machine")]
 
