@@ -1,15 +1,7 @@
 """Who leads, once somebody does: nobody may for a moment, while leaderships go to where they belong."""
 
-import time
-from collections.abc import Callable
-from typing import TypeVar
-
 from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.waiting import wait_for
-
-DEADLINE_SECONDS = 30.0
-POLL_SECONDS = 0.1
-Found = TypeVar("Found")
 
 
 def wait_for_leader(cluster: Cluster, queue: str, through: int = 0) -> int:
@@ -29,13 +21,3 @@ def wait_for_leaders(cluster: Cluster, queue: str, through: int = 0) -> list[int
 
 def wait_for_meta_leader(cluster: Cluster) -> int:
     return cluster.index_of(wait_for(lambda: cluster.placement().meta.leader))
-
-
-def settled(
-    find: Callable[[], Found | None], otherwise: str, seconds: float = DEADLINE_SECONDS
-) -> Found:
-    deadline = time.monotonic() + seconds
-    while (found := find()) is None:
-        assert time.monotonic() < deadline, otherwise
-        time.sleep(POLL_SECONDS)
-    return found

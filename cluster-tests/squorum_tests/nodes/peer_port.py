@@ -11,7 +11,6 @@ from squorum_tests.nodes.node import Node
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.queue import Queue
-from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.scenarios import one_name
 
 DEADLINE_SECONDS = 60.0
@@ -31,10 +30,6 @@ def answers_plainly(node: Node) -> bool:
             return stream.recv(1) != b""
     except OSError:
         return False
-
-
-def eventually(condition: Callable[[], bool]) -> None:
-    wait_for(lambda: condition())
 
 
 def findings(node: Node) -> str:

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 
 from squorum_tests.nodes.node import Place
 from squorum_tests.sqs.raw_http import RawConnection
+from squorum_tests.waiting import wait_for
 
 PERIOD_SECONDS = 0.01
 
@@ -56,15 +57,17 @@ class SendProbe:
 
     def wait_for_success(self, since: float, deadline_seconds: float = 30.0) -> float:
         """When the first send that began after `since` was acknowledged, in seconds after it."""
-        deadline = time.monotonic() + deadline_seconds
-        while time.monotonic() < deadline:
-            # A copy: the probe goes on.
-            for attempt in self.attempts[:]:
-                if attempt.started >= since and attempt.status == 200:
-                    return attempt.ended - since
-            time.sleep(PERIOD_SECONDS)
-        through = f"through {self._place.host}"
-        raise AssertionError(f"nothing acknowledged {through} for {deadline_seconds} s")
+
+        def first() -> Attempt | None:
+            # The list is copied, because the probe keeps appending to it.
+            return next(
+                (it for it in self.attempts[:] if it.started >= since and it.status == 200), None
+            )
+
+        what = f"an acknowledged send through {self._place.host}"
+        return (
+            wait_for(first, what, seconds=deadline_seconds, interval=PERIOD_SECONDS).ended - since
+        )
 
     def failures(self) -> list[Attempt]:
         return [attempt for attempt in self.attempts if attempt.status != 200]

@@ -47,7 +47,7 @@ def test_newer_backups_do_not_displace_a_running_one(start_node):
 def test_only_an_abandoned_snapshot_expires(start_cluster, start_node, repository):
     """The first shard takes so long that the other nodes are not needed for over two minutes."""
     cluster = start_cluster(3, shards=3)
-    wait_for(lambda: cluster.is_balanced())
+    wait_for(cluster.is_balanced)
     node, messages = cluster.nodes[0], (IDLE_SECONDS_MAX + 20) * 4
     first = on_each_shard(node, 3, lambda number: f"on-{number}.fifo")[0]
     assert load("send", node, first, messages=messages, size=1 << 18, groups=4)["errors"] == 0

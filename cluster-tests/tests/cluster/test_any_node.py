@@ -13,13 +13,14 @@ from squorum_tests.nodes.leaders import wait_for_leader
 from squorum_tests.nodes.load import load
 from squorum_tests.size import size
 from squorum_tests.sqs import client
-from squorum_tests.sqs.bulk import delete_all, in_parallel
+from squorum_tests.sqs.bulk import in_parallel
 from squorum_tests.sqs.overflow import stored_by_leader
 from squorum_tests.sqs.queue import Queue, code_of, queue_on, refused
 from squorum_tests.sqs.raw_http import RawConnection, request_bytes
 from squorum_tests.sqs.topic import queue_at
 from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import make, policy
+from squorum_tests.workloads.taking import take_bodies
 
 PAIRS = list(itertools.permutations(range(3), 2))
 QUEUES = size(20, 300)
@@ -35,16 +36,6 @@ def on(three):
     endpoints = three.endpoints
     clients = [client.sqs(endpoint) for endpoint in endpoints]
     return lambda index, name: Queue(clients[index], f"{endpoints[index]}/{client.ACCOUNT}/{name}")
-
-
-def take(receiver: Queue, deleter: Queue, count: int) -> list[str]:
-    found: list[str] = []
-    while len(found) < count:
-        messages = receiver.receive(wait=5)
-        assert messages, f"only {len(found)} of {count} messages arrived"
-        delete_all(deleter, messages)
-        found += [message["Body"] for message in messages]
-    return found
 
 
 @pytest.mark.core
@@ -103,7 +94,7 @@ def test_batches(on):
         for entry in entries if ordered else ():
             entry["MessageDeduplicationId"] = entry["Id"]
         assert len(on(sender, name).send_batch(entries)["Successful"]) == 10
-        found = take(on(receiver, name), on(sender, name), 10)
+        found = take_bodies(10, on(receiver, name), on(sender, name))
         assert (found if ordered else sorted(found)) == list("0123456789")
         assert on(receiver, name).counters() == (0, 0, 0)
 
@@ -133,7 +124,7 @@ def test_largest_messages(on):
         part = str(receiver) * (BODY_BYTES_MAX // 10)
         entries = [{"Id": str(n), "MessageBody": part} for n in range(10)]
         assert len(on(sender, "large").send_batch(entries)["Successful"]) == 10
-        assert take(on(receiver, "large"), on(receiver, "large"), 10) == [part] * 10
+        assert take_bodies(10, on(receiver, "large")) == [part] * 10
 
 
 def polling(pool, cluster, index: int, queue: Queue) -> Future[list[dict]]:

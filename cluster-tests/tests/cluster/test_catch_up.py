@@ -9,7 +9,7 @@ import pytest
 from squorum_tests.nodes.load import load, loading
 from squorum_tests.nodes.replicas import wait_until_equal
 from squorum_tests.size import LONG, size
-from squorum_tests.sqs import client
+from squorum_tests.sqs.topic import queue_at
 from squorum_tests.waiting import wait_for
 
 MESSAGES = size(30_000, 500_000)
@@ -81,10 +81,7 @@ def test_back_by_snapshot(make_cluster, figures, load_share):
     cluster.start()
     away, (busy, _) = 2, cluster.others(2)
     sender = cluster.nodes[busy]
-    sqs = client.sqs_of_users(sender.endpoint)
-    fifo = sqs.create_queue(
-        QueueName="kept.fifo", Attributes={"FifoQueue": "true", "VisibilityTimeout": "600"}
-    )["QueueUrl"]
+    fifo = queue_at(sender.endpoint, "kept.fifo")
     with loading(LOAD, sender, "rate", batch=10):
         time.sleep(WARM_UP_SECONDS)
         before = rate_over(sender, BASELINE_SECONDS)
@@ -92,9 +89,7 @@ def test_back_by_snapshot(make_cluster, figures, load_share):
     cluster.kill(away)
     passed = load("send", sender, "away", batch=10, messages=MESSAGES)
     assert passed["sent"] == MESSAGES
-    first = sqs.send_message(
-        QueueUrl=fifo, MessageBody="kept", MessageGroupId="g", MessageDeduplicationId="id"
-    )
+    first = fifo.send("kept", group="g", id="id")
     rate = (
         {"rate": round(load_share * before) if LONG else SHORT_FORM_RATE}
         if load_share < ALL
@@ -132,10 +127,7 @@ def test_back_by_snapshot(make_cluster, figures, load_share):
     cluster.wait_until_well()
     figures.note(groups_with_equal_digests=len(wait_until_equal(cluster.nodes[0])))
     # What only a snapshot could bring: deduplication of a message from before, and the messages.
-    back = client.sqs_of_users(cluster.endpoints[away])
-    again = back.send_message(
-        QueueUrl=fifo, MessageBody="other", MessageGroupId="g", MessageDeduplicationId="id"
-    )
+    again = queue_at(cluster.endpoints[away], fifo.name).send("other", group="g", id="id")
     assert again["MessageId"] == first["MessageId"]
     # The other two must not be needed for it: with one of them dead the snapshot's owner is.
     cluster.kill(busy)

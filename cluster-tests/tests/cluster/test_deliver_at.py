@@ -14,7 +14,7 @@ from squorum_tests.nodes.leaders import wait_for_leader
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import WORKERS, in_parallel
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, queue_on
 from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.scenarios import one_name
 
@@ -150,9 +150,8 @@ def break_leaders(cluster, name: str) -> Troubles:
 def test_messages_come_at_their_time_while_leaders_die(cluster, figures):
     name = "scheduled"
     cluster.wait_until_well()
-    sqs = client.sqs_of_users(cluster.endpoints[0])
-    attributes = {"VisibilityTimeout": str(VISIBILITY_TIMEOUT_SECONDS)}
-    queue = Queue(sqs, sqs.create_queue(QueueName=name, Attributes=attributes)["QueueUrl"])
+    queue = queue_on(cluster.nodes[0], name, VisibilityTimeout=str(VISIBILITY_TIMEOUT_SECONDS))
+    queue.sqs = client.sqs_of_users(cluster.endpoints[0])
     due = send_all(cluster.endpoints[0], queue.url, time.time() + LEAD_SECONDS)
     assert queue.counters() == (0, 0, MESSAGES)
     with one_name(cluster) as endpoint, Arrivals(endpoint, name) as arrivals:

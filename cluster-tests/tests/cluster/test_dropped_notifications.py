@@ -33,8 +33,8 @@ def shared_nodes(healthy_cluster):
         queue_at(healthy_cluster.nodes[0].endpoint, name) for name in ("jobs", "deleted")
     )
     policy = json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1})
-    queue.sqs.set_queue_attributes(QueueUrl=queue.url, Attributes={"RedrivePolicy": policy})
-    dead.sqs.delete_queue(QueueUrl=dead.url)
+    queue.set(RedrivePolicy=policy)
+    dead.delete_queue()
     return healthy_cluster.nodes
 
 

@@ -13,9 +13,10 @@ from squorum_tests.faults.full_disk import refusal_of, seconds_until_taken
 from squorum_tests.faults.small_disk import TAKEN_AGAIN_SECONDS_MAX
 from squorum_tests.size import LONG, size
 from squorum_tests.sqs import client
-from squorum_tests.sqs.bulk import body_of, delete_all, drain, send_all, tag_of
+from squorum_tests.sqs.bulk import body_of, drain, send_all, tag_of
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.waiting import wait_for
+from squorum_tests.workloads.taking import take
 from squorum_tests.workloads.traffic import Traffic
 
 # XFS takes 64 MiB of the device for its journal.
@@ -59,16 +60,6 @@ def send_backlog(endpoint, queue, tags):
     for start in range(0, len(tags), 50):
         send_all(endpoint, queue, tags[start : start + 50], BACKLOG_BODY_BYTES)
         time.sleep(0.15)
-    return tags
-
-
-def take(queue, count):
-    tags = set()
-    while len(tags) < count:
-        messages = queue.receive(wait=5)
-        assert messages, f"consumers stalled after {len(tags)} messages"
-        delete_all(queue, messages)
-        tags.update(map(tag_of, messages))
     return tags
 
 
@@ -117,7 +108,7 @@ def run_round(cluster, disks, number, full):
         wait_for(lambda: "sends-rejected" in json.dumps(cluster.nodes[restarted].status()))
     # The full node serves consumers too.
     through_full = Queue(client.sqs_of_users(cluster.endpoints[restarted]), backlog.url)
-    received = take(through_full, len(tags) // 2)
+    received = set(map(tag_of, take(len(tags) // 2, through_full)))
     purged.purge()
     cluster.kill(restarted)
     if number % 2:

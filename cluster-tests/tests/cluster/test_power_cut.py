@@ -10,7 +10,6 @@ import pytest
 
 from squorum_tests.faults import ext4_image
 from squorum_tests.faults.ext4_image import Ext4Image
-from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.workloads.scenarios import survive_loss_of_all
 
 # A dead disk is an error, and saying so is right.
@@ -29,29 +28,24 @@ pytestmark = [
 
 @pytest.fixture
 def disks(tmp_path):
+    """Request it before the cluster, so that the nodes have stopped before it is unmounted."""
     with contextlib.ExitStack() as mounted:
         yield [mounted.enter_context(Ext4Image(tmp_path / f"disk{n}")) for n in range(3)]
 
 
-@pytest.fixture
-def cluster_on_disks(disks, make_cluster):
+def test_all_machines_at_once(disks, make_cluster, figures):
     cluster = make_cluster(data_dirs=[disk.mount_point / "data" for disk in disks])
     for node in cluster.nodes:
         node.expected_errors.append(DEAD_DISK)
     cluster.start()
-    yield cluster
-    # The disks cannot be unmounted while a process lives on them.
-    cluster.kill(0, 1, 2)
 
-
-def test_all_machines_at_once(disks, cluster_on_disks: Cluster, figures):
     def lose_all():
         # Not quite at once, as fuses are: the last one alive must not make the others' loss worse.
         for disk in random.sample(disks, len(disks)):
             disk.cut_power()
             time.sleep(random.uniform(0.0, APART_SECONDS_MAX))
-        cluster_on_disks.kill(0, 1, 2)
+        cluster.kill(0, 1, 2)
         for disk in disks:
             disk.reboot()
 
-    survive_loss_of_all(cluster_on_disks, lose_all, figures)
+    survive_loss_of_all(cluster, lose_all, figures)

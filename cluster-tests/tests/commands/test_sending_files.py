@@ -5,6 +5,7 @@ import json
 import pytest
 
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.workloads.taking import take
 
 DOCUMENT = '{\n  "order": 17,\n  "city": "Zürich"\n}\n'
 LINES = [json.dumps({"order": number}) for number in range(25)]
@@ -24,13 +25,7 @@ def target(request, shell, fifo, unique) -> tuple[tuple[str, ...], Queue]:
 
 def consume(queue: Queue, count: int) -> list[dict]:
     """Receives and deletes exactly `count` messages."""
-    found: list[dict] = []
-    while len(found) < count:
-        messages = queue.receive(wait=20)
-        assert messages, found
-        for message in messages:
-            queue.delete(message)
-        found += messages
+    found = take(count, queue)
     assert (len(found), queue.counters()) == (count, (0, 0, 0))
     return found
 

@@ -14,6 +14,7 @@ from squorum_tests.programs.chaos import Chaos
 from squorum_tests.programs.documents import commands, shown
 from squorum_tests.repository import ROOT
 from squorum_tests.sqs import client
+from squorum_tests.sqs.queue import queue_on
 from squorum_tests.waiting import wait_for
 
 COMPOSE_PAGE, TUTORIAL = "docs/deploy/docker-compose.md", "docs/start/three-nodes.md"
@@ -38,17 +39,12 @@ def cluster(tmp_path, image):
 @pytest.mark.long("starts the containers three times")
 @pytest.mark.documented("make cluster", "scripts/compose exec -T node1 squorum queue list")
 def test_data_outlives_the_containers_until_it_is_destroyed(cluster):
-    sqs = client.sqs(cluster.nodes[0].endpoint)
-    url = sqs.create_queue(QueueName="kept")["QueueUrl"]
-    sqs.send_message(QueueUrl=url, MessageBody="kept")
+    queue_on(cluster.nodes[0], "kept").send("kept")
 
     cluster.down(make("cluster-down"))
     cluster.start(make("cluster"))
 
-    sqs = client.sqs(cluster.nodes[1].endpoint)
-    url = sqs.get_queue_url(QueueName="kept")["QueueUrl"]
-    (message,) = sqs.receive_message(QueueUrl=url, WaitTimeSeconds=10)["Messages"]
-    assert message["Body"] == "kept"
+    assert queue_on(cluster.nodes[1], "kept").bodies(wait=10) == ["kept"]
     list_queues = shown(COMPOSE_PAGE, "scripts/compose exec -T node1 squorum queue list")
     assert "kept" in docker.run(*as_here(cluster, list_queues), **cluster.environment)
 

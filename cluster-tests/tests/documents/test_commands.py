@@ -200,16 +200,14 @@ def test_quickstart(machine):
         machine.wait_until_ready()
         printed = machine.follow(rest)
     assert_as_shown((machine.directory / "log").read_text(), banner)
-    for output, (_, shown_output) in zip(printed, rest, strict=True):
-        assert_as_shown(output, shown_output)
+    assert_all_as_shown(printed, rest)
 
 
 @pytest.mark.documented("cat > service.py", "python3 service.py", "until ", "uuid=", "aws ")
 def test_calling_a_function(machine):
     steps = steps_of("docs/develop/functions.md")
     printed = machine.follow(steps)
-    for output, (_, shown_output) in zip(printed, steps, strict=True):
-        assert_as_shown(output, shown_output)
+    assert_all_as_shown(printed, steps)
 
 
 def test_a_schedule_runs_as_the_documented_role(machine):
@@ -226,8 +224,7 @@ def test_a_schedule_runs_as_the_documented_role(machine):
     with machine.running("squorum serve"):
         machine.wait_until_ready()
         printed = machine.follow(steps)
-    for output, (_, shown_output) in zip(printed, steps, strict=True):
-        assert_as_shown(output, shown_output)
+    assert_all_as_shown(printed, steps)
 
 
 MISSPELLED_SUBSCRIPTION = (
@@ -247,8 +244,7 @@ def test_topics_tutorial(machine):
     with machine.running("squorum serve"):
         machine.wait_until_ready()
         printed = machine.follow(steps)
-    for output, (_, shown_output) in zip(printed, steps, strict=True):
-        assert_as_shown(output, shown_output)
+    assert_all_as_shown(printed, steps)
 
 
 @pytest.mark.documented(
@@ -429,6 +425,11 @@ def assert_as_shown(output: str, shown_output: str) -> None:
     lines = masked(output)
     documented = masked("\n".join(line for line in shown_output.splitlines() if "..." not in line))
     assert [line for line in documented if line not in lines] == [], output
+
+
+def assert_all_as_shown(outputs: list[str], steps: list[tuple[str, str]]) -> None:
+    for output, (_, shown_output) in zip(outputs, steps, strict=True):
+        assert_as_shown(output, shown_output)
 
 
 def kind(line: str) -> str:

@@ -2,7 +2,6 @@
 shard concerned."""
 
 import itertools
-import json
 import statistics
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -12,13 +11,14 @@ import pytest
 from squorum_tests.nodes.load import load
 from squorum_tests.size import LONG, size
 from squorum_tests.sqs import client
-from squorum_tests.sqs.bulk import delete_all, in_parallel, wait_until_empty
+from squorum_tests.sqs.bulk import in_parallel, wait_until_empty
 from squorum_tests.sqs.mapping import Mapping, lambda_at
 from squorum_tests.sqs.placed import HIGH_THROUGHPUT, create_queue, remote_clients, through
 from squorum_tests.sqs.queue import Queue, code_of, refused
 from squorum_tests.sqs.redrive import move_back, send_dead_letters
 from squorum_tests.sqs.topic import RAW, Topic, sns_at
 from squorum_tests.waiting import wait_for
+from squorum_tests.workloads.taking import take_bodies
 
 pytestmark = [pytest.mark.xdist_group("scale"), pytest.mark.timeout(900)]
 both_types = pytest.mark.parametrize("suffix", ["", ".fifo"], ids=["standard", "fifo"])
@@ -33,19 +33,6 @@ def send(queue: Queue, body: str, group: str = "g", **more: object) -> dict:
     if queue.name.endswith(".fifo"):
         more |= {"group": group, "id": body}
     return queue.send(body, **more)
-
-
-def consume(queues: list[Queue], count: int) -> list[str]:
-    """Receives through the clients in turn, deletes through the next one, and returns the bodies."""
-    bodies: list[str] = []
-    pairs = itertools.pairwise(itertools.cycle(queues))
-    while len(bodies) < count:
-        receiver, deleter = next(pairs)
-        messages = receiver.receive(wait=WAIT_SECONDS)
-        assert messages, f"only {len(bodies)} of {count} messages arrived"
-        delete_all(deleter, messages)
-        bodies += [message["Body"] for message in messages]
-    return bodies
 
 
 @pytest.mark.core
@@ -115,7 +102,7 @@ def test_fifo_groups_stay_ordered_and_deduplicated(six, attributes):
     bodies = [f"{group}:{number}" for number in range(4) for group in "abcdefgh"]
     for body, queue in zip([*bodies, *bodies[:8]], itertools.cycle(queues)):
         send(queue, body, group=body[0])
-    received = consume(queues, len(bodies))
+    received = take_bodies(len(bodies), *queues)
     assert sorted(received, key=lambda body: body[0]) == sorted(bodies)
     assert queues[0].counters() == (0, 0, 0)
 
@@ -139,9 +126,8 @@ def test_peek_and_purge(six, suffix):
     for body in "abc":
         send(one, body)
     for node in six.nodes:
-        status, text = node.admin_get(f"/queues/{client.ACCOUNT}/{name}/messages", 30)
-        assert status == 200, text
-        assert sorted(message["Body"] for message in json.loads(text)["messages"]) == list("abc")
+        page = node.admin_json(f"/queues/{client.ACCOUNT}/{name}/messages")
+        assert sorted(message["Body"] for message in page["messages"]) == list("abc")
     two.purge()
     assert (three.counters(), three.receive()) == ((0, 0, 0), [])
 
@@ -169,7 +155,7 @@ def test_dead_letters_move_between_disjoint_nodes_and_back(six, suffix):
     wait_for(has_arrived)
     assert deads[1].receive_one(WAIT_SECONDS, VisibilityTimeout=0)["Body"] == "poison"
     move_back(deads[2])
-    assert consume(sources, 1) == ["poison"]
+    assert take_bodies(1, *sources) == ["poison"]
     assert deads[0].counters() == (0, 0, 0)
 
 
@@ -186,7 +172,7 @@ def test_a_topic_delivers_through_every_node(six, suffix, unique):
     if suffix:
         topics[1].publish(bodies[0], group="g", id=bodies[0])
     for queues in subscribers:
-        received = consume(queues, len(bodies))
+        received = take_bodies(len(bodies), *queues)
         assert (received if suffix else sorted(received)) == bodies
         assert queues[0].counters() == (0, 0, 0)
 
@@ -250,7 +236,7 @@ def test_a_shard_without_a_majority_affects_only_its_own_partitions(six):
                 assert code_of(queues[0].counters) == "ServiceUnavailable"
             else:
                 assert queues[0].counters() == (len(bodies), 0, 0)
-            assert sorted(consume(queues, len(bodies))) == bodies
+            assert sorted(take_bodies(len(bodies), *queues)) == bodies
         unavailable = through(six, six.running[0], stuck)
         assert code_of(lambda: send(unavailable, "before")) == "ServiceUnavailable"
         assert code_of(through(six, six.running[0], purged).purge) == "ServiceUnavailable"
@@ -264,8 +250,8 @@ def test_a_shard_without_a_majority_affects_only_its_own_partitions(six):
         six.wait_until_well()
     # The purge is still pending. It must delete the old message, but not a new one.
     send(through(six, 0, purged), "after")
-    assert consume(remote_clients(six, purged), 1) == ["after"]
+    assert take_bodies(1, *remote_clients(six, purged)) == ["after"]
     for name in (stuck, standard):
         queues = remote_clients(six, name)
-        assert consume(queues, 1) == ["before"]
+        assert take_bodies(1, *queues) == ["before"]
         wait_for(lambda queues=queues: queues[0].counters() == (0, 0, 0))

@@ -109,7 +109,7 @@ def test_time_grows_linearly_and_memory_stays_flat(make_node, tmp_path):
 def test_clients_keep_their_throughput(cluster, tmp_path):
     """Runs with and without a backup alternate. The load uses all of the machine's CPU time."""
     cluster.wait_until_well()
-    wait_for(lambda: cluster.is_balanced())
+    wait_for(cluster.is_balanced)
     # A backup of this backlog lasts somewhat longer than one run of the load.
     fill(cluster.nodes, 330_000)
 

@@ -56,7 +56,7 @@ def start(cluster, function_url: str) -> None:
         node.arguments += ("--function", f"work={function_url}")
     cluster.start()
     cluster.wait_until_well()
-    wait_for(lambda: cluster.is_balanced())
+    wait_for(cluster.is_balanced)
 
 
 def report(name: str, runs: list[float], digits: int = 2) -> float:
