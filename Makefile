@@ -67,13 +67,18 @@ package: ## build the Debian package, wheel, image and tarball in dist/, in abou
 	@scripts/install-build-tools
 	@scripts/build-packages $(MACHINES)
 
-.PHONY: test-quick
-test-quick: ## run the unit tests and API acceptance tests (needs neither root nor Docker)
-	@python3 scripts/tiers quick $(AREA)
-
 .PHONY: test
-test: ## run a short version of every test suite
-	@python3 scripts/tiers standard $(AREA)
+test: ## run the Rust tests and the core cluster tests, which need neither root nor Docker
+	@python3 scripts/tiers core $(AREA)
+
+.PHONY: test-system
+test-system: ## run the other cluster tests and the simulation in short form (some need root)
+	@python3 scripts/tiers system $(AREA)
+
+.PHONY: test-tools
+test-tools: ## install the programs that `make test-system` needs, without running it
+	@scripts/install-test-tools
+	@scripts/install-clients
 
 .PHONY: test-long
 test-long: ## run every test suite at full size and with every client, which takes hours (AREA=disks runs one area)

@@ -1,13 +1,11 @@
 """Makes failed assertions inside the harness say what they compared, as those in tests do, keeps what
-tests measure, and adds the options that choose what the tests run against, and which clients."""
+tests measure, and adds the options that choose what the tests run against."""
 
 import pytest
 
 pytest.register_assert_rewrite("squorum_tests")
 
-from squorum_tests.size import LONG  # noqa: E402 (must follow the registration)
-
-pytest_plugins = ["squorum_tests.admission", "squorum_tests.reports.figures"]
+pytest_plugins = ["squorum_tests.admission", "squorum_tests.reports.figures", "squorum_tests.tiers"]
 
 
 def pytest_addoption(parser):
@@ -18,11 +16,6 @@ def pytest_addoption(parser):
         default=1,
         help="nodes behind the tests that only speak the protocol; each test talks to one of them. "
         "Six nodes have a replication factor of 3",
-    )
-    parser.addoption(
-        "--squorum-every-client",
-        action="store_true",
-        help="also the clients that `make test-clients` adds to those of `make test`",
     )
     parser.addoption(
         "--squorum-secured",
@@ -41,17 +34,11 @@ def uses_a_module_fixture(item: pytest.Function) -> bool:
     return any(overrides[-1].scope == "module" for overrides in definitions)
 
 
-def pytest_collection_modifyitems(config, items):
-    """Gives tests that share a module's fixture to one worker, so that the fixture is set up once.
-    Skips the tests of the long tier, with reasons for the summary of `make test`."""
+def pytest_collection_modifyitems(items):
+    """Gives tests that share a module's fixture to one worker, so that the fixture is set up once."""
     for item in items:
         if uses_a_module_fixture(item) and not item.get_closest_marker("xdist_group"):
             item.add_marker(pytest.mark.xdist_group(f"{item.path.parent.name}-{item.path.stem}"))
-        if item.get_closest_marker("every_client") and not config.option.squorum_every_client:
-            reason = "`make test-clients` and `make test-long AREA=clients` run this"
-            item.add_marker(pytest.mark.skip(reason=reason))
-        elif (mark := item.get_closest_marker("long")) and not LONG:
-            item.add_marker(pytest.mark.skip(reason=f"{mark.args[0]}; `make test-long` runs this"))
 
 
 @pytest.hookimpl(trylast=True)

@@ -61,8 +61,12 @@ jobs:
           path: |
             ~/.cache/squorum
             /usr/local/cargo/registry
-          key: bookworm-${{ runner.arch }}-${{ hashFiles('Cargo.toml', '**/Cargo.lock', '**/requirements*.txt', 'cluster-tests/released/releases.txt', 'scripts/cargo', 'scripts/install-*') }}
+          key: bookworm-${{ runner.arch }}-${{ hashFiles('Cargo.toml', '**/Cargo.lock', '**/requirements*.txt', 'cluster-tests/released/releases.txt', 'scripts/cargo', 'scripts/cxx-wrapper', 'scripts/install-*') }}
           restore-keys: bookworm-${{ runner.arch }}-
+
+      # Without these binaries, .ci/run skips the rolling upgrades. The cache usually has them.
+      - name: Install the released versions
+        run: scripts/install-build-tools && scripts/install-released
 
       - run: .ci/run
 

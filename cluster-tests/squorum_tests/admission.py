@@ -7,6 +7,7 @@ tests are running that progress must be guaranteed.
 """
 
 import fcntl
+import math
 import os
 from collections.abc import Generator
 from pathlib import Path
@@ -19,9 +20,13 @@ IDLE_CORES_MIN = 0.5
 SAMPLE_SECONDS = 1.0
 # An admission lasts this long, so that a worker can run many quick tests without waiting for each.
 ADMITTED_SECONDS = 5.0
+# An admission is renewed at once if this much CPU time was left over while it lasted. The bar is
+# lower because the measurement already includes the worker's own load.
+IDLE_CORES_TO_RENEW = 0.25
 # The wait is bounded because a worker that has crashed still counts as running.
 WAIT_SECONDS_MAX = 600.0
-ADMITTED_UNTIL: pytest.StashKey[float] = pytest.StashKey()
+# The clock and `idle_seconds` at the worker's last admission.
+ADMISSION: pytest.StashKey[tuple[float, float]] = pytest.StashKey()
 
 
 def may_start(running: int, idle_cores: float) -> bool:
@@ -37,9 +42,11 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
     # The temporary directories of all workers have the same parent.
     running = Path(item.config.option.basetemp).parent / "running"
     running.mkdir(exist_ok=True)
-    if monotonic() >= item.config.stash.get(ADMITTED_UNTIL, 0.0):
-        wait_for_admission(running, worker)
-        item.config.stash[ADMITTED_UNTIL] = monotonic() + ADMITTED_SECONDS
+    admitted_at, idle_before = item.config.stash.get(ADMISSION, (0.0, math.inf))
+    if (elapsed := monotonic() - admitted_at) >= ADMITTED_SECONDS:
+        if (idle_seconds() - idle_before) / elapsed < IDLE_CORES_TO_RENEW:
+            wait_for_admission(running, worker)
+        item.config.stash[ADMISSION] = monotonic(), idle_seconds()
     (running / worker).touch()
     try:
         return (yield)
@@ -62,7 +69,7 @@ def wait_for_admission(running: Path, worker: str) -> None:
 
 def idle_seconds() -> float:
     """The CPU time that was available to tests and went unused since the machine started. It includes
-    the time of low-priority processes, such as the simulation that `make test` runs meanwhile."""
+    the time of low-priority processes, such as the simulation that `make test-system` runs."""
     with Path("/proc/stat").open() as statistics:
         _user, nice, _system, idle, iowait = map(int, statistics.readline().split()[1:6])
     tests_have_priority = os.getpriority(os.PRIO_PROCESS, 0) <= 0

@@ -1,10 +1,9 @@
 """Runs one tier of tests. The Makefile calls this and sets the environment.
 
-python3 scripts/tiers quick | standard | long [AREA...]
+python3 scripts/tiers core | system | long [AREA...]
 """
 
 import argparse
-import contextlib
 import os
 import shlex
 import signal
@@ -22,9 +21,9 @@ from areas import AREAS
 def main() -> int:
     parser = argparse.ArgumentParser(
         prog="make",
-        usage='make test-quick | test | test-long [AREA="AREA..."] [PYTEST_ARGS="OPTION..."]',
+        usage='make test | test-system | test-long [AREA="AREA..."] [PYTEST_ARGS="OPTION..."]',
     )
-    parser.add_argument("tier", choices=["quick", "standard", "long"])
+    parser.add_argument("tier", choices=["core", "system", "long"])
     parser.add_argument("areas", nargs="*", metavar="AREA", help="areas of the long tier")
     arguments = parser.parse_args()
     if arguments.areas and arguments.tier != "long":
@@ -34,7 +33,7 @@ def main() -> int:
         parser.error(f"unknown area {unknown[0]!r}. The areas are:{known}")
 
     if "SQUORUM_VENV" not in os.environ:
-        parser.error("run this through `make test-quick`, `make test` or `make test-long`")
+        parser.error("run this through `make test`, `make test-system` or `make test-long`")
     try:
         pytest_arguments = shlex.split(os.environ.get("PYTEST_ARGS", ""))
     except ValueError as error:
@@ -52,25 +51,27 @@ def main() -> int:
     with tempfile.TemporaryDirectory(prefix="squorum-tests-") as reports:
         pytest = plans.Pytest(Path(reports), pytest_arguments)
         match arguments.tier:
-            case "quick":
-                plan = plans.quick(pytest)
-            case "standard":
-                plan = plans.standard(pytest)
+            case "core":
+                plan = plans.core(pytest)
+            case "system":
+                plan = plans.system(pytest)
             case _:
                 plan = plans.long(pytest, list(dict.fromkeys(arguments.areas or AREAS)))
         results = runner.run(plan.stages)
-        text = summary.render(plan, results, Path(reports), time.monotonic() - started)
-        selection_was_empty = summary.selection_was_empty(Path(reports))
-    print(text, flush=True)
-    # The directory is missing if the run ended before anything was compiled.
-    with contextlib.suppress(FileNotFoundError):
-        Path(os.environ["CARGO_TARGET_DIR"], "test-summary.txt").write_text(f"{text}\n")
-    if not runner.all_passed(plan.stages, results):
-        return 1
-    if selection_was_empty:
-        print("error: no test matches PYTEST_ARGS", file=sys.stderr)
-        return 1
-    return 0
+        seconds = time.monotonic() - started
+        passed = runner.all_passed(plan.stages, results)
+        if passed and summary.selection_was_empty(Path(reports)):
+            print("error: no test matches PYTEST_ARGS", file=sys.stderr)
+            return 1
+        file = Path(os.environ["CARGO_TARGET_DIR"], f"test-{arguments.tier}-summary.txt")
+        table = summary.step_lines(plan, results, seconds)
+        skipped = summary.skip_lines(Path(reports))
+        outcome = summary.outcome_lines(Path(reports), passed)
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.write_text("\n".join([*table, *skipped, *outcome, ""]))
+    note = [f"The reasons for skipped tests are in {file}."] if skipped else []
+    print("", "==> Summary", *table, *note, *outcome, sep="\n", flush=True)
+    return 0 if passed else 1
 
 
 if __name__ == "__main__":

@@ -28,7 +28,7 @@ class Area:
 AREAS = {
     "api": Area(
         "the SQS and SNS APIs",
-        crates=["aws", "http", "proto", "topics", "types"],
+        crates=["aws", "aws-protocol", "http", "proto", "topics", "types"],
         tests=["acceptance", "topics"],
         runs=[["--numprocesses=4"], ["--numprocesses=2", "--squorum-nodes=6"]],
     ),
@@ -119,6 +119,7 @@ AREAS = {
         crates=[
             "audit",
             "aws-client",
+            "aws-control",
             "encryption",
             "identities",
             "shares",

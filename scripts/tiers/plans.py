@@ -1,4 +1,4 @@
-"""The steps of each tier, and what each tier leaves to the others."""
+"""The steps of each tier."""
 
 import os
 from dataclasses import dataclass
@@ -18,18 +18,19 @@ COMPILE = Step(
 TEST_TOOLS = Step("install the test tools", ["scripts/install-test-tools"])
 CLIENTS = Step("install the clients", ["scripts/install-clients"])
 RELEASES = Step("install the released versions", ["scripts/install-released"])
+DOCKER = Step("start Docker", ["scripts/start-docker-engine"])
 # Tests that start nodes spend most of their time waiting, so several run on each core.
 CORES = len(os.sched_getaffinity(0))
 RUST_IN_PARALLEL = f"--test-threads={2 * CORES}"
 # This is an upper bound: squorum_tests/admission.py starts a test only if CPU time is left over.
-IN_PARALLEL = [f"--numprocesses={min(3 * CORES, 16)}", "--dist=loadgroup"]
+IN_PARALLEL = [f"--numprocesses={min(4 * CORES, 16)}", "--dist=loadgroup"]
 
 
 @dataclass(frozen=True)
 class Plan:
     stages: list[Stage]
-    # What the tier does not attempt, each with the reason.
-    left_out: list[str]
+    # One sentence that says where the remaining tests run.
+    remainder: str
 
 
 class Pytest:
@@ -47,69 +48,49 @@ class Pytest:
         return Step(name, [python, "-m", "pytest", report, *arguments, *self._extra_arguments])
 
 
-def quick(pytest: Pytest) -> Plan:
-    units = [*WORKSPACE, "--lib", "--bins"]
-    build = Step("build the server", ["scripts/cargo", "build", *WORKSPACE, "--bin", "squorum"])
+def core(pytest: Pytest) -> Plan:
     tools = [
         Step("install cargo-nextest", ["scripts/install-tool", "cargo-nextest"]),
         Step("install the Python packages", ["scripts/install-python-environment"]),
     ]
-    stages = [
-        Stage([BUILD_TOOLS]),
-        Stage([build], background=tools, yields_cpu=False),
-        Stage([Step("unit tests", ["scripts/cargo", "nextest", "run", *units])]),
-        Stage([pytest.step("acceptance tests", f"{TESTS}/acceptance", *IN_PARALLEL)]),
+    tests = [
+        Step("Rust tests", [*NEXTEST, "--tests", RUST_IN_PARALLEL]),
+        pytest.step("core cluster tests", TESTS, "--squorum-tier=core", *IN_PARALLEL),
     ]
-    left_out = [
-        "Rust integration tests and the simulation, which take longer: `make test`",
-        "cluster, fault, security, topic, client, container, package and compatibility tests, "
-        "most of which need root or system packages: `make test`",
-        "campaigns at full size, which take hours: `make test-long`",
-    ]
-    return Plan(stages, left_out)
+    stages = [Stage([BUILD_TOOLS]), compile_beside(tools), Stage(tests)]
+    return Plan(stages, "`make test-system` and `make test-long` run the remaining tests.")
 
 
-def standard(pytest: Pytest) -> Plan:
-    rust_tests = Step("Rust tests", [*NEXTEST, "--tests", RUST_IN_PARALLEL])
-    cluster_tests = pytest.step("cluster tests", TESTS, *IN_PARALLEL)
+def system(pytest: Pytest) -> Plan:
+    tests = pytest.step("system cluster tests", TESTS, "--squorum-tier=system", *IN_PARALLEL)
     stages = [
         *preparation(needs_docker=True),
-        Stage([rust_tests, cluster_tests], background=[SIMULATION, LOG_MUTANTS]),
+        Stage([tests], background=[SIMULATION, LOG_MUTANTS]),
     ]
-    left_out = [
-        "campaigns at full size, and strict limits on rates and latency, which need an idle machine: "
-        "`make test-long`",
-        "the simulation with debug assertions, and its planted bugs, which need their own builds: "
-        "`make test-long AREA=simulation`",
-        "planted bugs in the queue, which need their own build: `make test-long AREA=state`",
-        "fuzzing beyond the stored inputs, which takes hours: `make test-long AREA=fuzz`",
-    ]
-    return Plan(stages, left_out)
+    return Plan(stages, "`make test` and `make test-long` run the remaining tests.")
 
 
 def long(pytest: Pytest, names: list[str]) -> Plan:
     steps = [step for name in names for step in area_steps(pytest, name)]
-    left_out = [
-        f"area {name}, which was not selected: {area.description}"
-        for name, area in AREAS.items()
-        if name not in names
+    stages = [
+        *preparation(needs_docker="containers" in names),
+        Stage([RELEASES]),
+        Stage(steps, stops_on_failure=False),
     ]
-    stages = preparation(needs_docker="containers" in names)
-    return Plan([*stages, Stage(steps, stops_on_failure=False)], left_out)
+    others = ", ".join(name for name in AREAS if name not in names)
+    return Plan(stages, f"Areas that were not selected: {others or 'none'}.")
 
 
 def preparation(needs_docker: bool) -> list[Stage]:
+    docker = [DOCKER] if needs_docker and os.geteuid() == 0 else []
+    return [Stage([BUILD_TOOLS]), compile_beside([TEST_TOOLS, CLIENTS, *docker])]
+
+
+def compile_beside(installs: list[Step]) -> Stage:
     # Installing system packages may ask for a password, which a background step cannot do.
-    installs = [TEST_TOOLS, CLIENTS]
     if os.geteuid() != 0:
-        return [Stage([BUILD_TOOLS, *installs, COMPILE, RELEASES])]
-    if needs_docker:
-        installs.append(Step("start Docker", ["scripts/start-docker-engine"]))
-    return [
-        Stage([BUILD_TOOLS]),
-        Stage([COMPILE], background=installs, yields_cpu=False),
-        Stage([RELEASES]),
-    ]
+        return Stage([*installs, COMPILE])
+    return Stage([COMPILE], background=installs, yields_cpu=False)
 
 
 def area_steps(pytest: Pytest, name: str) -> list[Step]:

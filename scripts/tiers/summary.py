@@ -50,8 +50,8 @@ def failure_lines(reports: Path) -> list[str]:
     return failures
 
 
-def render(plan: Plan, results: list[Result], reports: Path, seconds: float) -> str:
-    lines = ["", "==> Summary", f"{'minutes':>9}  {'result':<10} step"]
+def step_lines(plan: Plan, results: list[Result], seconds: float) -> list[str]:
+    lines = [f"{'minutes':>9}  {'result':<10} step"]
     by_step = {result.step.name: result for result in results}
     for stage in plan.stages:
         for step in stage.steps + stage.background:
@@ -61,22 +61,24 @@ def render(plan: Plan, results: list[Result], reports: Path, seconds: float) -> 
                 lines.append(f"{result.seconds / 60:9.1f}  {outcome:<10} {name}")
             else:
                 lines.append(f"{'':9}  {'unfinished':<10} {name}")
-    lines += [f"{seconds / 60:9.1f}  {'':<10} total", ""]
-
-    omissions = [*plan.left_out, *skip_lines(skipped_tests(reports))]
-    lines.append("Skipped:" if omissions else "No test was skipped.")
-    lines += [f"  - {omission}" for omission in omissions]
-    # Failures come last, because a CI service may keep only the end of the output.
-    if failures := failure_lines(reports):
-        lines += ["", "Failed:", *(f"  - {failure}" for failure in failures)]
-    return "\n".join(lines)
+    return [*lines, f"{seconds / 60:9.1f}  {'':<10} total", "", plan.remainder]
 
 
-def skip_lines(skipped: Counter[tuple[str, str]]) -> list[str]:
+def outcome_lines(reports: Path, passed: bool) -> list[str]:
+    """These come last, because a terminal or a CI service may keep only the end of the output."""
+    total = sum(1 for _ in selected_tests(reports))
+    skipped = skipped_tests(reports).total()
+    result = f"{'PASSED' if passed else 'FAILED'}: {total - skipped} cluster tests ran"
+    failures = [f"Failed: {failure}" for failure in failure_lines(reports)]
+    return ["", *failures, f"{result}, {skipped} skipped."]
+
+
+def skip_lines(reports: Path) -> list[str]:
+    skipped = skipped_tests(reports)
     lines = []
     for reason in sorted({reason for reason, _ in skipped}):
         modules = {module: n for (why, module), n in sorted(skipped.items()) if why == reason}
         count = sum(modules.values())
         tests = "1 test" if count == 1 else f"{count} tests"
-        lines.append(f"{tests} in {', '.join(modules)}: {reason}")
+        lines.append(f"Skipped {tests} in {', '.join(modules)}: {reason}")
     return lines
