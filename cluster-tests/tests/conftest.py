@@ -14,12 +14,17 @@ import pytest
 from squorum_tests.backup.repository import Directory
 from squorum_tests.machines import network
 from squorum_tests.nodes import keys
-from squorum_tests.nodes.cluster import Cluster, in_namespaces, on_loopback, peers_on_loopback
+from squorum_tests.nodes.cluster import (
+    Cluster,
+    in_namespaces,
+    on_loopback,
+    peers_on_loopback,
+    started,
+)
 from squorum_tests.nodes.large_cluster import LargeCluster
 from squorum_tests.nodes.node import Node, binary
-from squorum_tests.nodes.released import FIRST_RELEASE
 from squorum_tests.sqs import access_keys, client, encryption
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import create_queue
 from squorum_tests.sqs.topic import Topic, sns_at
 
 LOG_LINES_SHOWN = 40
@@ -72,6 +77,30 @@ def shared_nodes(request, tmp_path_factory):
         node.remove()
 
 
+@pytest.fixture(scope="session")
+def closed_node(tmp_path_factory):
+    """A shared node that requires authentication."""
+    node = Node(tmp_path_factory.mktemp("closed"))
+    node.found_closed()
+    with started(node):
+        yield node
+        assert_no_errors([node])
+
+
+@pytest.fixture(scope="module")
+def start_closed_for_module(tmp_path_factory):
+    """Starts a node with authentication and the given arguments for the tests of one module."""
+    with contextlib.ExitStack() as running:
+
+        def start(*arguments: str) -> Node:
+            node = Node(tmp_path_factory.mktemp("module"), arguments=arguments)
+            node.found_closed()
+            running.enter_context(started(node))
+            return node
+
+        yield start
+
+
 @pytest.fixture
 def node(request, shared_nodes):
     """A shared node. All are alive and without error lines after the test as before it."""
@@ -108,12 +137,6 @@ def make_node(request, tmp_path):
 
     yield make
     remove(nodes)
-
-
-@pytest.fixture(scope="session")
-def released_program():
-    """The binary of version 0.1.0, to be passed as `program` to a node or a cluster."""
-    return FIRST_RELEASE.binary()
 
 
 @pytest.fixture
@@ -168,11 +191,22 @@ def cluster(make_cluster):
 
 
 @pytest.fixture
-def own_node(make_node):
-    """One started node of the test's own."""
-    node = make_node()
-    node.start()
-    return node
+def serve(make_node):
+    """Starts a node of the test's own. With `closed`, it requires authentication."""
+
+    def start(*arguments: str, closed: bool = False) -> Node:
+        node = make_node(arguments=arguments)
+        if closed:
+            node.found_closed()
+        node.start()
+        return node
+
+    return start
+
+
+@pytest.fixture
+def own_node(serve):
+    return serve()
 
 
 @pytest.fixture
@@ -202,9 +236,21 @@ def start_node(start_cluster):
     return lambda *setup, **options: start_cluster(1, *setup, **options).nodes[0]
 
 
+def is_closed(node: Node) -> bool:
+    """Whether the node has authentication although the run as a whole does not."""
+    return node.proves_ownership and not access_keys.is_secured
+
+
 @pytest.fixture
 def sqs(node):
+    if is_closed(node):
+        return client.of_service("sqs", node.endpoint, access_keys.ROOT)
     return client.sqs(node.endpoint)
+
+
+@pytest.fixture
+def iam(node):
+    return client.of_service("iam", node.endpoint, access_keys.ROOT)
 
 
 @pytest.fixture
@@ -231,29 +277,19 @@ def unique(request):
 @pytest.fixture
 def queue(sqs, unique):
     """Makes a standard queue with the given attributes."""
-
-    def make(**attributes) -> Queue:
-        texts = {name: str(value) for name, value in attributes.items()}
-        return Queue(sqs, sqs.create_queue(QueueName=unique(), Attributes=texts)["QueueUrl"])
-
-    return make
+    return lambda **attributes: create_queue(sqs, unique(), **attributes)
 
 
 @pytest.fixture
 def fifo(sqs, unique):
     """Makes a FIFO queue with the given attributes."""
-
-    def make(**attributes) -> Queue:
-        texts = {name: str(value) for name, value in attributes.items()}
-        texts["FifoQueue"] = "true"
-        created = sqs.create_queue(QueueName=unique(".fifo"), Attributes=texts)
-        return Queue(sqs, created["QueueUrl"])
-
-    return make
+    return lambda **attributes: create_queue(sqs, unique(".fifo"), **attributes)
 
 
 @pytest.fixture
 def sns(node):
+    if is_closed(node):
+        return client.of_service("sns", node.endpoint, access_keys.ROOT)
     return sns_at(node.endpoint)
 
 

@@ -5,13 +5,13 @@ from collections.abc import Callable
 from typing import Any
 from urllib.parse import quote
 
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.node import ADMIN_DEADLINE_SECONDS, Node
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, create_queue
 from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.sqs.topic import Topic
+from squorum_tests.waiting import wait_for
 
 CONTROL = "squorum:control:"
 
@@ -46,9 +46,7 @@ class Scene:
 
     def queue(self, name: str, *bodies: str) -> Queue:
         """Creates a standard or FIFO queue unless it exists, and sends it the bodies."""
-        attributes = {"FifoQueue": "true"} if name.endswith(".fifo") else {}
-        created = self.sqs.create_queue(QueueName=name, Attributes=attributes)
-        queue = Queue(self.sqs, created["QueueUrl"])
+        queue = create_queue(self.sqs, name)
         for start in range(0, len(bodies), 10):
             batch = enumerate(bodies[start : start + 10])
             sent = queue.send_batch([{"Id": str(n), "MessageBody": body} for n, body in batch])
@@ -66,14 +64,14 @@ class Scene:
         source, dead = self.queue(name, *bodies), self.queue(f"{name}-dlq")
         send_dead_letters(source, dead)
 
-        def have_arrived() -> bool | None:
+        def dead_letter_count() -> int:
             while received := source.receive(VisibilityTimeout=600):
                 for error in {error_of(it["Body"]) for it in received}:
                     failed = [it for it in received if error_of(it["Body"]) == error]
                     return_messages(self.sqs, source.url, failed, error)
-            return dead.counters()[0] == len(bodies) or None
+            return dead.counters()[0]
 
-        settled(have_arrived, "the messages were not dead-lettered")
+        wait_for(lambda: dead_letter_count() == len(bodies))
         return source, dead
 
     def controls(self, queue: Queue) -> dict[str, str]:
@@ -95,12 +93,8 @@ class Scene:
             assert status in (200, 429, 503), text
             return json.loads(text)["messages"] if status == 200 else None
 
-        return settled(peek, f"cannot peek into {queue.name}")
+        return wait_for(peek, until=lambda messages: messages is not None)
 
     def wait_for_bodies(self, queue: Queue, *bodies: str) -> None:
         """Waits until the queue holds exactly these bodies."""
-
-        def has_them() -> bool | None:
-            return sorted(it["Body"] for it in self.messages(queue)) == sorted(bodies) or None
-
-        settled(has_them, f"{queue.name} does not hold {bodies}")
+        wait_for(lambda: sorted(it["Body"] for it in self.messages(queue)) == sorted(bodies))

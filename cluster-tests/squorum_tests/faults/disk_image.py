@@ -5,11 +5,11 @@ import fcntl
 import os
 import struct
 import subprocess
-import time
 from pathlib import Path
 from typing import Self
 
 from squorum_tests.faults.damage import flip
+from squorum_tests.waiting import wait_for
 
 UNMOUNT_DEADLINE_SECONDS = 20.0
 MKFS = {
@@ -56,12 +56,14 @@ class DiskImage:
 
     def unmount(self) -> None:
         """Waits for the last user of the file system to let go of it."""
-        deadline = time.monotonic() + UNMOUNT_DEADLINE_SECONDS
-        while os.path.ismount(self.mount_point):
-            done = subprocess.run(["umount", str(self.mount_point)], capture_output=True, text=True)
-            if done.returncode != 0:
-                assert time.monotonic() < deadline, f"umount: {done.stderr.strip()}"
-                time.sleep(0.05)
+
+        def error() -> str:
+            if os.path.ismount(self.mount_point):
+                done = subprocess.run(["umount", self.mount_point], capture_output=True, text=True)
+                return done.stderr or "mounted until now"
+            return ""
+
+        wait_for(error, "umount", until=lambda it: not it, seconds=UNMOUNT_DEADLINE_SECONDS)
 
     def flip_below_cache(self, path: Path, offset: int) -> None:
         """Flips a bit of a file on the device. The page cache keeps the intact copy."""

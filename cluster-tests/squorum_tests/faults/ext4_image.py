@@ -8,9 +8,9 @@ import fcntl
 import os
 import shutil
 import struct
-import time
 
-from squorum_tests.faults.disk_image import UNMOUNT_DEADLINE_SECONDS, DiskImage
+from squorum_tests.faults.disk_image import DiskImage
+from squorum_tests.waiting import wait_for
 
 # _IOR('X', 125, __u32), and the flag that leaves the journal unflushed.
 EXT4_IOC_SHUTDOWN = 0x8004587D
@@ -37,14 +37,13 @@ class Ext4Image(DiskImage):
     def reboot(self) -> None:
         """A container that starts anywhere on the machine holds a copy of each mount for a moment, and
         while it does, mounting gives the dead file system again."""
-        deadline = time.monotonic() + UNMOUNT_DEADLINE_SECONDS
-        self.unmount()
-        self.mount()
-        while not self._is_alive():
-            assert time.monotonic() < deadline, "the dead file system is in use elsewhere"
+
+        def remount() -> bool:
             self.unmount()
-            time.sleep(0.05)
             self.mount()
+            return self._is_alive()
+
+        wait_for(remount, "the last user of the dead file system to leave")
 
     def _is_alive(self) -> bool:
         try:

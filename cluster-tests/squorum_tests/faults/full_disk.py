@@ -11,6 +11,7 @@ from botocore.exceptions import BotoCoreError, ClientError
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import body_of
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.waiting import wait_for
 
 PRODUCERS = 6
 BODY_BYTES = 100_000
@@ -100,8 +101,6 @@ def produce(
 def seconds_until_taken(queue: Queue) -> float:
     """Sends until it works."""
     started = time.monotonic()
-    while refusal_of(queue, body_of("again", BODY_BYTES)) is not None:
-        waited = time.monotonic() - started
-        assert waited < FILL_DEADLINE_SECONDS, f"refused for {waited:.0f} s"
-        time.sleep(PAUSE_SECONDS)
+    body = body_of("again", BODY_BYTES)
+    wait_for(lambda: refusal_of(queue, body) is None, seconds=FILL_DEADLINE_SECONDS)
     return time.monotonic() - started

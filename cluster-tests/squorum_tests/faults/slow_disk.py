@@ -2,17 +2,15 @@
 
 import contextlib
 import subprocess
-import time
 from collections.abc import Iterator
 from pathlib import Path
 
 from squorum_tests.nodes.node import Node
+from squorum_tests.waiting import wait_for
 
 # Those that sync: the log's writer, and what RocksDB writes tables with. strace stops a thread at each
 # of its system calls, which would slow down the whole process if it followed all.
 LOG, STATE = SYNCING_THREADS = ("squorum-log", "rocksdb:")
-ATTACH_SECONDS_MAX = 10.0
-POLL_SECONDS = 0.01
 
 
 @contextlib.contextmanager
@@ -65,7 +63,6 @@ def syncing_threads(node: Node, names: tuple[str, ...]) -> list[Path]:
 
 
 def wait_until_traced(threads: list[Path]) -> None:
-    deadline = time.monotonic() + ATTACH_SECONDS_MAX
-    while any("TracerPid:\t0\n" in (thread / "status").read_text() for thread in threads):
-        assert time.monotonic() < deadline, "strace does not attach"
-        time.sleep(POLL_SECONDS)
+    wait_for(
+        lambda: not any("TracerPid:\t0\n" in (thread / "status").read_text() for thread in threads)
+    )

@@ -9,6 +9,7 @@ import struct
 from pathlib import Path
 
 from squorum_tests.faults.preloaded import library
+from squorum_tests.nodes.node import Node
 
 SOURCE = Path(__file__).with_suffix(".c")
 NANOSECONDS = 1_000_000_000
@@ -44,3 +45,12 @@ class WallClock:
             os.pwrite(descriptor, struct.pack("=qq", *map(int, nanoseconds)), 0)
         finally:
             os.close(descriptor)
+
+
+def restart_later(node: Node, seconds: float) -> None:
+    """Restarts a single node as if it had been down for that long, so that its timers expire."""
+    assert node.stop() == 0
+    clock = WallClock(node.directory / "clock")
+    clock.set(seconds)
+    node.environment |= clock.environment
+    node.start()

@@ -4,12 +4,12 @@ import contextlib
 import json
 import os
 import subprocess
-import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Self
 
 from squorum_tests.nodes.node import binary
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.chaos_history import check_file
 
 EXIT_CODES = {"passed": 0, "violated": 1, "inconclusive": 3}
@@ -65,10 +65,11 @@ class Chaos:
         return self._log.read_text()
 
     def wait_until(self, condition: Callable[[], object], seconds: float = 120) -> None:
-        deadline = time.monotonic() + seconds
-        while not condition():
-            assert time.monotonic() < deadline, self.log
-            time.sleep(0.05)
+        try:
+            wait_for(condition, seconds=seconds, interval=0.05)
+        except AssertionError as error:
+            error.add_note(self.log)
+            raise
 
     def processes(self) -> dict[int, str]:
         """Returns the command line of every live process that has inherited this run's environment."""

@@ -14,13 +14,13 @@ import shutil
 import signal
 import subprocess
 import sys
-import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 from squorum_tests.nodes.node import binary
 from squorum_tests.programs import clients
+from squorum_tests.waiting import wait_for
 
 HANDLERS = clients.PROGRAMS / "lambda"
 SAM_CLI_VERSION = "1.170.0"
@@ -162,15 +162,19 @@ class Host:
         self._calls_path.with_name("released").touch()
 
     def wait_until(self, is_done: Callable[[], object]) -> None:
-        deadline = time.monotonic() + WAIT_SECONDS_MAX
-        while not is_done():
-            assert self.process.poll() is None, f"exited with {self.process.returncode}"
-            assert time.monotonic() < deadline, "the condition was not met in time"
-            time.sleep(0.05)
+        def is_met(value: object) -> object:
+            assert value or self.process.poll() is None, f"exited with {self.process.returncode}"
+            return value
+
+        wait_for(is_done, until=is_met, seconds=WAIT_SECONDS_MAX, interval=0.05)
 
     def wait_for_invocations(self, count: int) -> list[dict[str, str]]:
         self.wait_until(lambda: len(invocations(self.log)) >= count)
         return invocations(self.log)
+
+    def terminate(self) -> int:
+        self.process.terminate()
+        return self.exit_code()
 
     def exit_code(self) -> int:
         return self.process.wait(WAIT_SECONDS_MAX)

@@ -50,12 +50,6 @@ def migrate(
     return {**report, "queues": {queue["name"]: queue for queue in report["queues"]}}
 
 
-def create(sqs, name: str, **attributes: str) -> Queue:
-    if name.endswith(".fifo"):
-        attributes["FifoQueue"] = "true"
-    return Queue(sqs, sqs.create_queue(QueueName=name, Attributes=attributes)["QueueUrl"])
-
-
 def find(sqs, name: str) -> Queue:
     return Queue(sqs, sqs.get_queue_url(QueueName=name)["QueueUrl"])
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from squorum_tests.nodes.node import free_port
-from squorum_tests.programs.background import wait_for
+from squorum_tests.waiting import wait_for
 
 # scripts/install-test-tools installs moto beside this environment.
 SERVER = Path(sys.prefix).parent / "moto/bin/moto_server"

@@ -4,11 +4,11 @@ import time
 from pathlib import Path
 
 from squorum_tests.nodes.node import Node
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.controls import causes, set_controls
 from squorum_tests.sqs.selected import Browser
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import make
 
 SECONDS = 60

@@ -2,7 +2,6 @@
 
 import json
 import subprocess
-import time
 from pathlib import Path
 from typing import Any
 
@@ -12,12 +11,12 @@ from squorum_tests.programs.documents import blocks
 from squorum_tests.repository import ROOT
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import AccessKey
+from squorum_tests.waiting import wait_for
 
 PAGE = "docs/develop/resources.md"
 # Two queues, a topic and a subscription.
 EXAMPLE = blocks(PAGE, "toml")[0]
 EVERYTHING = ROOT / "cluster-tests/tests/resources/everything.toml"
-FINDINGS_SECONDS = 90
 
 
 class User:
@@ -77,10 +76,8 @@ class User:
 
 def wait_for_findings(node: Node, *codes: str) -> str:
     """Waits until the findings about resources have exactly these codes, and returns their text."""
-    deadline = time.monotonic() + FINDINGS_SECONDS
-    while True:
-        found = [it for it in node.status()["findings"] if it["code"].startswith("resources-")]
-        if sorted(it["code"] for it in found) == sorted(codes):
-            return "\n".join(it["what"] for it in found)
-        assert time.monotonic() < deadline, found
-        time.sleep(0.1)
+    found = wait_for(
+        lambda: [it for it in node.status()["findings"] if it["code"].startswith("resources-")],
+        until=lambda found: sorted(it["code"] for it in found) == sorted(codes),
+    )
+    return "\n".join(it["what"] for it in found)

@@ -18,6 +18,7 @@ from squorum_tests.nodes.cluster import PORT, Cluster
 from squorum_tests.nodes.leaders import wait_for_leaders
 from squorum_tests.programs import clients
 from squorum_tests.sqs import encryption
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.scenarios import NAME
 
 ENDPOINT = f"{encryption.scheme()}://{NAME}:{PORT}"
@@ -143,10 +144,7 @@ def wait_for_progress(
     progress: Callable[[], int], seconds_max: float = PROGRESS_SECONDS_MAX
 ) -> None:
     wanted = progress() + PROGRESS_MESSAGES
-    deadline = time.monotonic() + seconds_max
-    while progress() < wanted:
-        assert time.monotonic() < deadline, f"{progress()} of {wanted} messages"
-        time.sleep(0.05)
+    wait_for(lambda: progress() >= wanted, seconds=seconds_max)
 
 
 def talked_to(cluster: Cluster) -> int:

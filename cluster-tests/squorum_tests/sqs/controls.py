@@ -1,17 +1,16 @@
 """Sets delivery controls, and reads what the admin API reports about them and about dead letters."""
 
-import json
 import time
 import urllib.parse
 from collections.abc import Iterable
 from fractions import Fraction
 from typing import Any
 
-from squorum_tests.nodes.leaders import settled
-from squorum_tests.nodes.node import ADMIN_DEADLINE_SECONDS, Node
+from squorum_tests.nodes.node import Node
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.selected import Browser
+from squorum_tests.waiting import wait_for
 
 PREFIX = "squorum:control:"
 FULL = "ThrottlingException"
@@ -41,10 +40,7 @@ def through(node: Node, queue: Queue) -> Queue:
 
 
 def get(node: Node, path: str, **parameters: object) -> Any:
-    query = urllib.parse.urlencode(parameters)
-    status, text = node.admin_get(f"{path}?{query}", ADMIN_DEADLINE_SECONDS)
-    assert status == 200, f"{path}: {status} {text}"
-    return json.loads(text)
+    return node.admin_json(f"{path}?{urllib.parse.urlencode(parameters)}")
 
 
 def summary(node: Node, queue: Queue) -> dict:
@@ -62,8 +58,10 @@ def problems_of(node: Node, queue: Queue) -> dict[str, dict]:
 
 
 def diagnosed(node: Node, queue: Queue, kind: str) -> dict:
-    otherwise = f"{kind} was not diagnosed for {queue.name}"
-    return settled(lambda: problems_of(node, queue).get(kind), otherwise, DIAGNOSIS_SECONDS_MAX)
+    problems = wait_for(
+        lambda: problems_of(node, queue), until=lambda it: kind in it, seconds=DIAGNOSIS_SECONDS_MAX
+    )
+    return problems[kind]
 
 
 def causes(node: Node, queue: Queue, **parameters: object) -> list[dict]:

@@ -37,7 +37,8 @@ def declared_actions(service: str) -> set[str]:
         "scheduler": "scheduler/route.rs",
     }
     source = special.get(service, f"{service}/generated.rs")
-    text = (ROOT / "crates/api/aws/src" / source).read_text()
+    crate = "aws-control" if service in ("iam", "lambda", "sts") else "aws"
+    text = (ROOT / "crates/api" / crate / "src" / source).read_text()
     return set(re.findall(r"\w+", text.split("enum Action {")[1].split("}")[0]))
 
 

@@ -13,7 +13,7 @@ from botocore.serialize import create_serializer
 from squorum_tests.sqs import query_model
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS
 from squorum_tests.sqs.client import ACCOUNT
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, create_queue
 from squorum_tests.sqs.signatures import Request, Signer, encoded
 
 FORM = "application/x-www-form-urlencoded; charset=utf-8"
@@ -62,7 +62,7 @@ def calls(sqs, name: str) -> dict[str, dict]:
 
 def with_dead_letters(sqs, name: str) -> tuple[Queue, str]:
     """A queue, and the ARN of that of its dead letters, which has some."""
-    dead = Queue(sqs, sqs.create_queue(QueueName=f"{name}-dead")["QueueUrl"])
+    dead = create_queue(sqs, f"{name}-dead")
     # Enough to keep a slow task busy.
     for _ in range(10):
         dead.send_batch([{"Id": str(number), "MessageBody": "x"} for number in range(10)])

@@ -12,12 +12,12 @@ from botocore.exceptions import ClientError
 from botocore.serialize import create_serializer
 
 from squorum_tests.nodes.node import Node
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import AccessKey
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.signatures import Request
+from squorum_tests.waiting import wait_for
 
 PARTIAL_RESPONSES = {"FunctionResponseTypes": ["ReportBatchItemFailures"]}
 STATUSES = {

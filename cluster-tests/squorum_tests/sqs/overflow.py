@@ -8,10 +8,10 @@ from botocore.exceptions import ClientError
 
 from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.node import Node
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import body_of, in_parallel
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.waiting import wait_for
 
 # A node uses the next partition once 32 requests with bodies of this size are pending for a shard.
 BATCHES = 64

@@ -3,6 +3,7 @@
 import contextlib
 import hashlib
 from collections.abc import Callable
+from typing import Any
 
 import pytest
 from botocore.exceptions import ClientError
@@ -44,7 +45,7 @@ class Queue:
         )
         return answer.get("Messages", [])
 
-    def receive_one(self, wait: int = 5, **more) -> dict:
+    def receive_one(self, wait: int = 20, **more) -> dict:
         messages = self.receive(maximum=1, wait=wait, **more)
         assert len(messages) == 1, "no message came"
         return messages[0]
@@ -95,10 +96,16 @@ class Queue:
         return self.sqs.delete_queue(QueueUrl=self.url)
 
 
-def queue_on(node: Node, name: str, **attributes: str) -> Queue:
+def create_queue(sqs: Any, name: str, **attributes: object) -> Queue:
+    """Creates a queue unless it exists. A name that ends in `.fifo` makes it a FIFO queue."""
+    texts = {"FifoQueue": "true"} if name.endswith(".fifo") else {}
+    texts |= {key: str(value) for key, value in attributes.items()}
+    return Queue(sqs, sqs.create_queue(QueueName=name, Attributes=texts)["QueueUrl"])
+
+
+def queue_on(node: Node, name: str, **attributes: object) -> Queue:
     """Creates a queue through a node, with a client that does not retry."""
-    sqs = client.sqs(node.endpoint)
-    return Queue(sqs, sqs.create_queue(QueueName=name, Attributes=attributes)["QueueUrl"])
+    return create_queue(client.sqs(node.endpoint), name, **attributes)
 
 
 @contextlib.contextmanager

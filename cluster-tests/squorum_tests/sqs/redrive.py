@@ -1,11 +1,10 @@
 """Moves messages into a dead-letter queue and back."""
 
 import json
+from typing import Any
 
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.sqs.queue import Queue
-
-DENY_ALL = json.dumps({"redrivePermission": "denyAll"})
+from squorum_tests.waiting import wait_for
 
 
 def send_dead_letters(source: Queue, dead: Queue) -> None:
@@ -20,16 +19,18 @@ def dead_letter(source: Queue, dead: Queue) -> tuple[dict, dict]:
     return before, dead.receive_one(VisibilityTimeout=0)
 
 
+def ended_task(sqs: Any, source_arn: str) -> dict:
+    """Waits for the queue's latest move task to end, and returns it."""
+    return wait_for(
+        lambda: sqs.list_message_move_tasks(SourceArn=source_arn)["Results"][0],
+        until=lambda task: task["Status"] not in ("RUNNING", "CANCELLING"),
+    )
+
+
 def move_back(dead: Queue) -> None:
     """Runs a move task to completion."""
-    arn = dead.arn
-    dead.sqs.start_message_move_task(SourceArn=arn)
-
-    def is_completed() -> bool | None:
-        (task,) = dead.sqs.list_message_move_tasks(SourceArn=arn)["Results"]
-        return task["Status"] == "COMPLETED" or None
-
-    settled(is_completed, "the move task did not complete")
+    dead.sqs.start_message_move_task(SourceArn=(arn := dead.arn))
+    assert (task := ended_task(dead.sqs, arn))["Status"] == "COMPLETED", task
 
 
 def check_new_ids(source: Queue, dead: Queue) -> None:

@@ -13,7 +13,6 @@ import pytest
 from botocore.config import Config
 from botocore.exceptions import ClientError
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import AccessKey
 from squorum_tests.sqs.client import ACCOUNT, REGION
@@ -21,6 +20,7 @@ from squorum_tests.sqs.controls import FULL, remove_controls, set_controls
 from squorum_tests.sqs.mapping import members
 from squorum_tests.sqs.policies import allow, document
 from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.waiting import wait_for
 
 SERVICE = "scheduler.amazonaws.com"
 # Without authentication, the role does not have to exist.
@@ -140,13 +140,16 @@ def sending_role(endpoint: str, name: str) -> str:
 def take(queue: Queue, count: int = 1) -> list[dict]:
     """Receives and deletes messages until at least `count` have arrived."""
     found: list[dict] = []
-    deadline = time.monotonic() + RUN_SECONDS_MAX
-    while len(found) < count:
-        assert time.monotonic() < deadline, f"{len(found)} of {count} messages arrived: {found}"
+
+    def receive() -> list[dict]:
         for message in queue.receive(wait=5):
             queue.delete(message)
             found.append(message)
-    return found
+        return found
+
+    return wait_for(
+        receive, f"{count} messages", until=lambda it: len(it) >= count, seconds=RUN_SECONDS_MAX
+    )
 
 
 def take_one(queue: Queue) -> dict:

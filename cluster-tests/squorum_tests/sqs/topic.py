@@ -10,7 +10,7 @@ from botocore.config import Config
 
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.policies import allow, document
-from squorum_tests.sqs.queue import Queue, refused
+from squorum_tests.sqs.queue import Queue, create_queue, refused
 
 RAW = {"RawMessageDelivery": "true"}
 SERVICE = {"Service": "sns.amazonaws.com"}
@@ -112,9 +112,7 @@ def typed(**values: object) -> dict[str, dict]:
 
 def queue_at(endpoint: str, name: str) -> Queue:
     """Is made unless it is there. Its name says whether it is a FIFO queue."""
-    sqs = client.sqs_of_users(endpoint)
-    attributes = {"FifoQueue": "true"} if name.endswith(".fifo") else {}
-    return Queue(sqs, sqs.create_queue(QueueName=name, Attributes=attributes)["QueueUrl"])
+    return create_queue(client.sqs_of_users(endpoint), name)
 
 
 def queue_arn(name: str, account: str = client.ACCOUNT, region: str = client.REGION) -> str:

@@ -10,6 +10,9 @@ import pytest
 
 from squorum_tests.nodes.node import binary, free_port
 from squorum_tests.sqs import client
+from squorum_tests.waiting import wait_for
+
+pytestmark = pytest.mark.core
 
 SERIES = re.compile(r"^[a-z_]+(\{[^{}]*\})? [-+0-9.eE]+$|^[a-z_]+\{le=\"\+Inf\"[^{}]*\} [0-9]+$")
 
@@ -66,7 +69,7 @@ def test_status_and_health_say_that_all_is_well(own_node, sqs_of_own):
     assert (table.returncode, table.stderr) == (0, "")
     assert table.stdout.startswith("HEALTHY: 1 of 1 node is up and every shard has a leader.\n")
     shown = squorum("status", *admin, "-o", "json")
-    assert json.loads(shown.stdout)["verdict"] == own_node.status()["verdict"] == "well"
+    assert json.loads(shown.stdout)["health"] == own_node.status()["health"] == "healthy"
     health = squorum("health", *admin)
     assert (health.returncode, health.stdout) == (0, "ready\n")
 
@@ -84,8 +87,7 @@ def test_a_node_that_waits_for_its_seeds_says_so(make_node):
     node = make_node(arguments=seeds)
     node.spawn()
     admin = ("--admin", f"http://127.0.0.1:{node.admin_port}")
-    while missing not in node.admin_get("/health/ready")[1]:
-        assert node.is_running(), node.log_tail()
+    wait_for(lambda: missing in node.readiness())
 
     assert node.admin_get("/health/live")[0] == 200
     assert node.admin_get("/health/ready")[0] == 503
@@ -111,8 +113,8 @@ def test_who_is_not_there_is_unreachable():
         assert f"cannot connect to {admin[1]}: " in failed.stdout + failed.stderr
 
 
-def test_the_admin_flag_is_accepted_in_any_position(own_node):
-    admin = ("--admin", f"http://127.0.0.1:{own_node.admin_port}")
+def test_the_admin_flag_is_accepted_in_any_position(node):
+    admin = ("--admin", f"http://127.0.0.1:{node.admin_port}")
     for words in (["status"], ["queue", "list"], ["topic", "list"], ["keys"]):
         for position in range(len(words) + 1):
             done = squorum(*words[:position], *admin, *words[position:])

@@ -4,7 +4,10 @@ import time
 
 import pytest
 
-from squorum_tests.sqs.queue import refused
+from squorum_tests.faults.wall_clock import restart_later
+from squorum_tests.sqs.queue import queue_on, refused
+
+pytestmark = pytest.mark.core
 
 STANDARD_DEFAULTS = {
     "DelaySeconds": "0",
@@ -200,17 +203,15 @@ def test_delay_change_does_not_touch_stored_messages_of_a_standard_queue(queue):
 
 @pytest.mark.one_protocol
 @pytest.mark.fact("message.retention-from-send", "attribute.retention")
-@pytest.mark.timeout(150)
-def test_shorter_retention_ends_messages_wherever_they_are(queue):
+def test_shorter_retention_ends_messages_wherever_they_are(own_node):
     """Visible and in flight alike: it counts from the send, for those that are stored too."""
-    made = queue(MessageRetentionPeriod=3600)
+    made = queue_on(own_node, "jobs", MessageRetentionPeriod="3600")
     made.send("taken")
     made.receive_one(VisibilityTimeout=600)
     made.send("visible")
-    sent = time.monotonic()
     made.set(MessageRetentionPeriod=60)
     assert made.counters() == (1, 1, 0)
-    time.sleep(max(0.0, 62 - (time.monotonic() - sent)))
+    restart_later(own_node, 62)
     assert made.bodies() == []
     assert made.counters() == (0, 0, 0)
 

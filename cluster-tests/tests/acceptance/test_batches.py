@@ -4,6 +4,8 @@ import pytest
 
 from squorum_tests.sqs.queue import md5, refused
 
+pytestmark = pytest.mark.core
+
 MIB = 1_048_576
 
 

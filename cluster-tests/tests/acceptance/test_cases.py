@@ -27,6 +27,7 @@ def clients():
     return {}
 
 
+@pytest.mark.core
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case.name)
 def test_case(case, node, protocol, clients):
     key = (node.endpoint, protocol)
@@ -36,6 +37,7 @@ def test_case(case, node, protocol, clients):
     assert problem is None
 
 
+@pytest.mark.core
 def test_every_action_and_each_of_its_errors_has_a_case(sqs):
     model = sqs.meta.service_model
     assert set(model.operation_names) == LEAST.keys()

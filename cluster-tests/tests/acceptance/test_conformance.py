@@ -68,9 +68,8 @@ def test_modified_receive_attempt_is_not_retryable(fifo, seconds):
 
 
 @pytest.mark.fact("handle.deleted-queue")
-def test_handle_of_a_deleted_queue(make_node):
-    node = make_node(arguments=("--immediate-recreate-and-purge",))
-    node.start()
+def test_handle_of_a_deleted_queue(serve):
+    node = serve("--immediate-recreate-and-purge")
     old = queue_at(node.endpoint, "jobs")
     old.send()
     stale = old.receive_one()

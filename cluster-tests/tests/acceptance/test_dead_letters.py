@@ -7,7 +7,11 @@ import time
 import pytest
 
 from squorum_tests.sqs import client
-from squorum_tests.sqs.queue import Queue, refused
+from squorum_tests.sqs.queue import create_queue, refused
+from squorum_tests.sqs.redrive import ended_task
+from squorum_tests.waiting import wait_for
+
+pytestmark = pytest.mark.core
 
 KIND = {"kind": {"DataType": "String", "StringValue": "poison"}}
 
@@ -191,16 +195,6 @@ def test_messages_stay_when_the_dead_letter_queue_is_gone(queue, sqs):
     assert source.receive_one(wait=5)["Body"] == "a"
 
 
-def wait_for_end(sqs, dead) -> dict:
-    """The last task of a queue, when it has ended."""
-    for _ in range(200):
-        (task,) = sqs.list_message_move_tasks(SourceArn=arn(dead))["Results"]
-        if task["Status"] not in ("RUNNING", "CANCELLING"):
-            return task
-        time.sleep(0.05)
-    raise AssertionError(f"the task does not end: {task}")
-
-
 @pytest.fixture
 def dead_one(queue):
     """A dead-letter queue with one message, and the message's source."""
@@ -219,7 +213,7 @@ def test_messages_go_back_to_where_they_came_from(dead_one, sqs):
     dead, source = dead_one
     handle = sqs.start_message_move_task(SourceArn=arn(dead))["TaskHandle"]
     assert json.loads(base64.b64decode(handle))["sourceArn"] == arn(dead)
-    task = wait_for_end(sqs, dead)
+    task = ended_task(sqs, arn(dead))
     assert task["Status"] == "COMPLETED"
     assert task["ApproximateNumberOfMessagesMoved"] == 1
     assert task["ApproximateNumberOfMessagesToMove"] == 1
@@ -238,7 +232,7 @@ def test_messages_go_to_a_destination(dead_one, queue, sqs):
     other = queue()
     more = {"DestinationArn": arn(other), "MaxNumberOfMessagesPerSecond": 100}
     sqs.start_message_move_task(SourceArn=arn(dead), **more)
-    task = wait_for_end(sqs, dead)
+    task = ended_task(sqs, arn(dead))
     assert {name: task[name] for name in more} == more
     assert other.receive_one()["Body"] == "a"
     assert source.receive() == []
@@ -258,7 +252,7 @@ def test_one_task_at_a_time(queue, sqs):
     (running,) = sqs.list_message_move_tasks(SourceArn=arn(dead))["Results"]
     assert (running["TaskHandle"], running["Status"]) == (handle, "RUNNING")
     sqs.cancel_message_move_task(TaskHandle=handle)
-    task = wait_for_end(sqs, dead)
+    task = ended_task(sqs, arn(dead))
     assert task["Status"] == "CANCELLED"
     with refused("InvalidParameterValue", "Only active tasks can be cancelled."):
         sqs.cancel_message_move_task(TaskHandle=handle)
@@ -274,7 +268,7 @@ def test_a_task_fails_when_its_destination_goes_away(queue, sqs):
     rate = {"MaxNumberOfMessagesPerSecond": 1, "DestinationArn": arn(destination)}
     sqs.start_message_move_task(SourceArn=arn(dead), **rate)
     destination.delete_queue()
-    task = wait_for_end(sqs, dead)
+    task = ended_task(sqs, arn(dead))
     assert task["Status"] == "FAILED"
     assert task["FailureReason"] == "AWS.SimpleQueueService.NonExistentQueue"
     assert task["ApproximateNumberOfMessagesToMove"] == 10
@@ -291,10 +285,9 @@ def test_each_goes_back_to_its_own_source(queue, sqs):
             source.send(f"{source.name} {body}")
         while source.receive():
             pass
-    while dead.counters()[0] < 4:
-        time.sleep(0.05)
+    wait_for(lambda: dead.counters()[0] >= 4)
     sqs.start_message_move_task(SourceArn=arn(dead))
-    assert wait_for_end(sqs, dead)["ApproximateNumberOfMessagesMoved"] == 4
+    assert ended_task(sqs, arn(dead))["ApproximateNumberOfMessagesMoved"] == 4
     for source in sources:
         found = source.bodies(maximum=1, wait=5, VisibilityTimeout=600)
         found += source.bodies(maximum=1, wait=5, VisibilityTimeout=600)
@@ -303,30 +296,22 @@ def test_each_goes_back_to_its_own_source(queue, sqs):
 
 @pytest.mark.fact("move.destination")
 @pytest.mark.parametrize("fifo", [False, True])
-def test_a_source_made_again_takes_its_messages_back(make_node, protocol, fifo):
+def test_a_source_made_again_takes_its_messages_back(serve, protocol, fifo):
     """[9] DeadLetterQueueSourceArn is a name: whose it is now is asked when the message moves."""
-    node = make_node(arguments=("--immediate-recreate-and-purge",))
-    node.start()
+    node = serve("--immediate-recreate-and-purge")
     sqs = client.sqs(node.endpoint, protocol=protocol)
-    kind = {"FifoQueue": "true"} if fifo else {}
     ending = ".fifo" if fifo else ""
-
-    def create(name, **attributes):
-        made = sqs.create_queue(QueueName=name + ending, Attributes=attributes | kind)
-        return Queue(sqs, made["QueueUrl"])
-
-    dead = create("dead")
+    dead = create_queue(sqs, f"dead{ending}")
     attributes = {"RedrivePolicy": policy(dead), "VisibilityTimeout": "0"}
-    source = create("source", **attributes)
+    source = create_queue(sqs, f"source{ending}", **attributes)
     source.send("a", **({"group": "g", "id": "1"} if fifo else {}))
     source.receive_one()
     assert source.receive() == []
-    while dead.counters()[0] < 1:
-        time.sleep(0.05)
+    wait_for(lambda: dead.counters()[0] >= 1)
     source.delete_queue()
-    again = create("source", **attributes)
+    again = create_queue(sqs, f"source{ending}", **attributes)
     sqs.start_message_move_task(SourceArn=arn(dead))
-    task = wait_for_end(sqs, dead)
+    task = ended_task(sqs, arn(dead))
     assert task["Status"] == "COMPLETED", task
     assert task["ApproximateNumberOfMessagesMoved"] == 1
     assert again.receive_one(wait=5)["Body"] == "a"

@@ -92,6 +92,7 @@ def test_entries_of_a_batch_have_times_of_their_own(queue):
     assert [made.receive_one(wait=10)["Body"] for _ in range(3)] == ["first", "second", "third"]
 
 
+@pytest.mark.core
 def test_a_time_in_the_past_means_now_whatever_the_queue_says(queue):
     made = queue(DelaySeconds=900)
     made.send("past", MessageAttributes=number(time.time() - 3600))
@@ -100,6 +101,7 @@ def test_a_time_in_the_past_means_now_whatever_the_queue_says(queue):
     assert sorted(made.all_bodies()) == ["epoch", "past", "zero"]
 
 
+@pytest.mark.core
 def test_later_than_any_delay_up_to_the_end_of_retention(queue):
     """Retention runs from the send, so what is due after it could never be received."""
     made = queue(MessageRetentionPeriod=86_400)

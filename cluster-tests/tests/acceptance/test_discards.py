@@ -2,10 +2,10 @@
 
 import pytest
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.topic import queue_at
+from squorum_tests.waiting import wait_for
 
-pytestmark = pytest.mark.one_protocol
+pytestmark = [pytest.mark.core, pytest.mark.one_protocol]
 
 
 def discarded(node, reason):

@@ -5,6 +5,9 @@ import time
 import pytest
 
 from squorum_tests.sqs.queue import refused, sha256
+from squorum_tests.waiting import wait_for
+
+pytestmark = pytest.mark.core
 
 
 @pytest.fixture
@@ -81,14 +84,13 @@ def test_deleting_all_in_flight_unlocks_at_once(made):
 
 
 def test_end_of_the_timeout_unlocks_in_order(fifo):
-    made = fifo(ContentBasedDeduplication="true", VisibilityTimeout=2)
+    made = fifo(ContentBasedDeduplication="true", VisibilityTimeout=1)
     for body in ("1", "2", "3"):
         made.send(body, group="g")
     began = time.monotonic()
     assert made.bodies(maximum=2) == ["1", "2"]
-    assert made.bodies() == []
-    assert made.bodies(wait=10) == ["1", "2", "3"]
-    assert time.monotonic() - began >= 2
+    assert made.bodies(wait=20) == ["1", "2", "3"]
+    assert time.monotonic() - began >= 1
 
 
 @pytest.mark.fact("fifo.prefix")
@@ -111,27 +113,25 @@ def test_group_whose_head_is_returned_goes_behind_the_others(made):
 
 
 @pytest.mark.fact("fifo.returned-group")
-def test_groups_whose_timeouts_end_go_behind_the_others(fifo):
+def test_groups_whose_timeouts_end_go_behind_the_others(made):
     """Each in the order in which they were received."""
-    made = fifo(ContentBasedDeduplication="true", VisibilityTimeout=4)
     for body in ("g1m1", "g1m2", "g1m3", "g2m1", "g3m1"):
         made.send(body, group=body[:2])
-    assert made.bodies(maximum=2) == ["g1m1", "g1m2"]
-    assert made.bodies(maximum=1) == ["g2m1"]
-    time.sleep(4.3)
+    assert made.bodies(maximum=2, VisibilityTimeout=1) == ["g1m1", "g1m2"]
+    assert made.bodies(maximum=1, VisibilityTimeout=1) == ["g2m1"]
+    wait_for(lambda: made.counters() == (5, 0, 0))
     assert made.bodies(VisibilityTimeout=0) == ["g3m1", "g1m1", "g1m2", "g1m3", "g2m1"]
 
 
 @pytest.mark.fact("fifo.extended-middle")
-def test_prefix_rule_second_extended(fifo):
+def test_prefix_rule_second_extended(made):
     """After the others timed out, only what stands before the invisible one is given."""
-    made = fifo(ContentBasedDeduplication="true", VisibilityTimeout=4)
     for body in ("1", "2", "3"):
         made.send(body, group="g")
-    messages = made.receive()
-    assert len(messages) == 3
-    made.change(messages[1], 600)
-    time.sleep(4.3)
+    first, _second, third = made.receive()
+    for message in (first, third):
+        made.change(message, 1)
+    wait_for(lambda: made.counters() == (2, 1, 0))
     assert made.bodies() == ["1"]
 
 
@@ -270,15 +270,15 @@ def test_good_ids(made):
 
 
 def test_delay_of_the_queue(fifo):
-    made = fifo(ContentBasedDeduplication="true", DelaySeconds=2)
+    made = fifo(ContentBasedDeduplication="true", DelaySeconds=600)
     sent = time.monotonic()
     made.send("1", group="g", DelaySeconds=0)
     made.send("2", group="g")
     assert made.counters() == (0, 0, 2)
     assert made.bodies() == []
-    found = made.bodies(maximum=1, wait=10)
-    assert time.monotonic() - sent >= 2
-    assert found == ["1"]
+    made.set(DelaySeconds=1)
+    assert made.bodies(maximum=1, wait=20) == ["1"]
+    assert time.monotonic() - sent >= 1
 
 
 @pytest.mark.one_protocol
@@ -286,7 +286,7 @@ def test_delayed_message_does_not_lock_its_group(fifo):
     """An older visible one is still delivered."""
     made = fifo(ContentBasedDeduplication="true", DelaySeconds=3)
     made.send("older", group="g")
-    time.sleep(3.2)
+    wait_for(lambda: made.counters() == (1, 0, 0))
     made.send("delayed", group="g")
     assert made.bodies() == ["older"]
 
@@ -295,7 +295,7 @@ def test_delayed_message_does_not_lock_its_group(fifo):
 def test_delete_after_the_timeout_is_refused(made):
     made.send("a", group="g")
     message = made.receive_one(VisibilityTimeout=1)
-    time.sleep(1.3)
+    wait_for(lambda: made.counters() == (1, 0, 0))
     with refused(
         "InvalidParameterValue",
         f"Value {message['ReceiptHandle']} for parameter ReceiptHandle is invalid. Reason: The "
@@ -308,11 +308,12 @@ def test_delete_after_the_timeout_is_refused(made):
 @pytest.mark.fact("handle.fifo-expired")
 def test_extended_timeout_counts_for_the_delete(made):
     made.send("a", group="g")
-    message = made.receive_one(VisibilityTimeout=4)
+    made.send("timer", group="h")
+    message, _timer = made.receive(VisibilityTimeout=4)
     made.change(message, 600)
-    time.sleep(4.3)
+    wait_for(lambda: made.counters() == (1, 1, 0))
     made.delete(message)
-    assert made.counters() == (0, 0, 0)
+    assert made.counters() == (1, 0, 0)
 
 
 @pytest.mark.fact("handle.delete-again")

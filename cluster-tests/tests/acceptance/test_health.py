@@ -2,11 +2,14 @@
 
 import http.client
 
-from squorum_tests.nodes.cluster import on_loopback
+import pytest
+
 from squorum_tests.nodes.node import Node
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.waiting import wait_for
+
+pytestmark = pytest.mark.core
 
 
 def get(node: Node, target: str, method: str = "GET") -> tuple[int, str]:
@@ -19,13 +22,10 @@ def get(node: Node, target: str, method: str = "GET") -> tuple[int, str]:
         connection.close()
 
 
-def test_it_needs_no_signature(make_node):
-    node = make_node()
-    node.found_closed()
-    node.start()
-    assert get(node, "/health") == (200, "ready\n")
-    assert get(node, "/health?probe=1", "HEAD") == (200, "")
-    assert get(node, "/health?Action=ListQueueTags")[0] in (400, 403)
+def test_it_needs_no_signature(closed_node):
+    assert get(closed_node, "/health") == (200, "ready\n")
+    assert get(closed_node, "/health?probe=1", "HEAD") == (200, "")
+    assert get(closed_node, "/health?Action=ListQueueTags")[0] in (400, 403)
 
 
 def test_a_queue_named_health_keeps_its_urls(own_node):
@@ -39,12 +39,7 @@ def test_a_queue_named_health_keeps_its_urls(own_node):
     assert get(own_node, "/000000000000/health")[0] != 200
 
 
-def test_it_fails_without_a_majority(tmp_path):
-    cluster = on_loopback(tmp_path)
-    try:
-        cluster.start()
-        wait_for(lambda: get(cluster.nodes[0], "/health")[0] == 200)
-        cluster.kill(1, 2)
-        wait_for(lambda: get(cluster.nodes[0], "/health") == (503, "not ready\n"))
-    finally:
-        cluster.kill(0, 1, 2)
+def test_it_fails_without_a_majority(cluster):
+    wait_for(lambda: get(cluster.nodes[0], "/health")[0] == 200)
+    cluster.kill(1, 2)
+    wait_for(lambda: get(cluster.nodes[0], "/health") == (503, "not ready\n"))

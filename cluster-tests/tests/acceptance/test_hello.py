@@ -5,7 +5,11 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from squorum_tests.sqs import access_keys
+
+pytestmark = pytest.mark.core
 
 PROGRAM = Path(__file__).parents[3] / "examples/hello/hello.py"
 

@@ -7,6 +7,8 @@ import pytest
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.raw_http import RawConnection, request_bytes
 
+pytestmark = pytest.mark.core
+
 
 @pytest.fixture
 def wire(node):

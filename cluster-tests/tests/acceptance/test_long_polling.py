@@ -47,6 +47,7 @@ def assert_woken(poll: Poll, since: float, bodies: list[str]):
     assert_prompt(poll.ended - since, PROMPT_SECONDS)
 
 
+@pytest.mark.core
 @pytest.mark.fact("poll.wakes")
 @best_of_three
 def test_send_wakes(queue, poll):
@@ -77,6 +78,7 @@ def test_message_that_is_there_is_returned_at_once(queue):
     assert_prompt(time.monotonic() - began, PROMPT_SECONDS)
 
 
+@pytest.mark.core
 @pytest.mark.one_protocol
 @best_of_three
 def test_empty_poll_lasts_its_time(queue):
@@ -100,6 +102,7 @@ def test_queue_attribute_is_the_default_and_zero_overrides(queue, sqs):
     assert_prompt(time.monotonic() - began, PROMPT_SECONDS)
 
 
+@pytest.mark.core
 @pytest.mark.fact("poll.wakes")
 @best_of_three
 def test_end_of_a_visibility_timeout_wakes(queue, poll):

@@ -5,14 +5,14 @@ import time
 
 import pytest
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, create_queue
 from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.sqs.selected import Browser, dead_letter_all
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import arn
 
-pytestmark = pytest.mark.one_protocol
+pytestmark = [pytest.mark.core, pytest.mark.one_protocol]
 
 KIND = {"kind": {"DataType": "String", "StringValue": "order"}}
 STATES = ["in flight", "returned", "fresh", "tenant", "delayed", "scheduled", "delayed tenant"]
@@ -167,13 +167,12 @@ def test_a_redrive_does_not_count_toward_a_running_move_task(node, queue):
     wait_for(lambda: other.counters()[0] == redriven)
 
 
-def test_a_position_never_names_another_message(make_node):
-    node = make_node(arguments=("--immediate-recreate-and-purge",))
-    node.start()
+def test_a_position_never_names_another_message(serve):
+    node = serve("--immediate-recreate-and-purge")
     sqs = client.sqs(node.endpoint)
 
     def create(name: str) -> Queue:
-        created = Queue(sqs, sqs.create_queue(QueueName=name)["QueueUrl"])
+        created = create_queue(sqs, name)
         created.send()
         return created
 

@@ -55,6 +55,7 @@ def test_a_search_counts_each_message_once(node, queue):
         assert sum(page["scanned"] for page in pages) == 300
 
 
+@pytest.mark.released_binary
 @pytest.mark.long("upgrades one node of a cluster")
 def test_a_leader_that_cannot_search_gives_the_same_results(tmp_path):
     cluster = on_loopback(tmp_path)

@@ -8,6 +8,8 @@ import pytest
 
 from squorum_tests.sqs.queue import md5, refused
 
+pytestmark = pytest.mark.core
+
 MIB = 1_048_576
 TRACE = "Root=1-5759e988-bd862e3fe1be46a994272793;Parent=53995c3f42cd8ad8;Sampled=1"
 # Digests that AWS gave, or that its SDKs' tests state.
@@ -214,13 +216,13 @@ def test_system_attribute_names(queue, sqs):
 def test_delay_of_one_message(queue):
     """Delayed, not in flight; then there."""
     made = queue()
-    sent = time.monotonic()
-    made.send("later", DelaySeconds=2)
+    made.send("far", DelaySeconds=900)
     assert made.counters() == (0, 0, 1)
     assert made.bodies() == []
-    assert made.bodies(wait=10) == ["later"]
-    assert time.monotonic() - sent >= 2
-    made.send("far", DelaySeconds=900)
+    sent = time.monotonic()
+    made.send("later", DelaySeconds=1)
+    assert made.bodies(wait=20) == ["later"]
+    assert time.monotonic() - sent >= 1
 
 
 def test_delay_of_the_message_overrides_the_queues(queue):
@@ -258,5 +260,5 @@ def test_purge_takes_everything(queue):
     made.send("after")
     made.delete(flying)
     assert made.bodies() == ["after"]
-    time.sleep(1.2)
-    assert made.bodies() == []
+    made.send("delayed after", DelaySeconds=1)
+    assert made.bodies(wait=20) == ["delayed after"]

@@ -8,8 +8,6 @@ from botocore import UNSIGNED
 from botocore.config import Config
 from botocore.exceptions import ClientError
 
-from squorum_tests.nodes.cluster import started
-from squorum_tests.nodes.node import Node
 from squorum_tests.sqs import access_keys, client
 
 OBJECT = {"Bucket": "photos", "Key": "2024/cat.jpg"}
@@ -47,15 +45,6 @@ def session(protocol: str | None) -> botocore.session.Session:
     if protocol:
         made.get_service_data("cloudwatch")["metadata"]["protocols"] = [protocol]
     return made
-
-
-@pytest.fixture(scope="module")
-def closed_node(tmp_path_factory):
-    node = Node(tmp_path_factory.mktemp("closed"))
-    node.found_closed()
-    with started(node):
-        yield node
-        assert node.unexpected_errors() == []
 
 
 @pytest.fixture(params=["any key", "root key", "key of AWS"])

@@ -14,8 +14,9 @@ from squorum_tests.nodes.node import binary
 from squorum_tests.sqs import client, overflow
 from squorum_tests.sqs.bulk import send_all
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.waiting import wait_for
 
-pytestmark = pytest.mark.one_protocol
+pytestmark = [pytest.mark.core, pytest.mark.one_protocol]
 
 MESSAGES = 1_200
 PAGE = 100
@@ -121,8 +122,7 @@ def test_a_look_ends_no_visibility_timeout_and_begins_none(queue, found):
     made.send("a")
     began = time.monotonic()
     first = made.receive_one()
-    while found(made.name, state="in-flight"):
-        assert time.monotonic() - began < 10
+    wait_for(lambda: not found(made.name, state="in-flight"))
     assert time.monotonic() - began >= 2
     assert bodies(found(made.name)) == ["a"]
     second = made.receive_one(wait=0)

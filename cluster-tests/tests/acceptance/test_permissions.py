@@ -8,6 +8,8 @@ import pytest
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.queue import Queue, refused
 
+pytestmark = pytest.mark.core
+
 OTHERS = ("111122223333", "444455556666")
 
 

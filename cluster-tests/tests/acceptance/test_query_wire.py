@@ -9,6 +9,8 @@ from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.query_model import NAMESPACE
 from squorum_tests.sqs.raw_http import RawConnection
 
+pytestmark = pytest.mark.core
+
 VERSION = {"Version": "2012-11-05"}
 
 

@@ -1,15 +1,15 @@
 """Which queue has a problem, since when, and who sends: `squorum queue` and metrics by queue."""
 
 import json
-import os
 import re
-import subprocess
 import time
 
 import pytest
 
-from squorum_tests.nodes.node import binary
+from squorum_tests.nodes.shell import Shell
 from squorum_tests.sqs import client
+from squorum_tests.sqs.queue import create_queue
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.one_protocol
 
@@ -23,17 +23,11 @@ def sqs_of_own(own_node):
 
 
 @pytest.fixture
-def squorum(own_node):
+def squorum(own_node, tmp_path):
     def run(*arguments: str) -> str:
-        ran = subprocess.run(
-            [str(binary("squorum", "SQUORUM_BINARY")), "queue", *arguments],
-            env={**os.environ, "SQUORUM_ADMIN": f"http://127.0.0.1:{own_node.admin_port}"},
-            capture_output=True,
-            text=True,
-            timeout=30,
-        )
-        assert (ran.returncode, ran.stderr) == (0, "")
-        return ran.stdout
+        output, errors = Shell(tmp_path, own_node).outputs("queue", *arguments)
+        assert errors == ""
+        return output
 
     return run
 
@@ -53,13 +47,9 @@ def test_the_one_queue_of_many_without_a_consumer_comes_first(sqs_of_own, squoru
     stuck = use(sqs_of_own, "stuck")
     for _ in range(3):
         sqs_of_own.send_message(QueueUrl=stuck, MessageBody="waits")
-    sent = time.monotonic()
-    while "no consumer" not in (listed := squorum("list", "--limit", "5")):
-        assert time.monotonic() - sent < 3 * WAIT_MAX_SECONDS, listed
-        time.sleep(2)
     # "no consumer" appears when the first message is a minute old. Wait until the last one is too.
-    time.sleep(max(0, sent + WAIT_MAX_SECONDS + 1 - time.monotonic()))
-    listed = squorum("list", "--limit", "5")
+    time.sleep(WAIT_MAX_SECONDS + 1)
+    listed = wait_for(lambda: squorum("list", "--limit", "5"), until=lambda it: "no consumer" in it)
 
     cells = re.split(r"\s{2,}", listed.splitlines()[1].strip())
     assert cells[:6] == ["stuck", "no consumer", cells[2], "3", "0", "0"]
@@ -69,43 +59,40 @@ def test_the_one_queue_of_many_without_a_consumer_comes_first(sqs_of_own, squoru
     assert "Next step: Check that the consumers are running." in listed
 
     shown = json.loads(squorum("show", "stuck", "-o", "json"))
-    assert shown["problem"] == shown["trouble"] == "no-consumer"
+    assert shown["problem"] == "no-consumer"
     assert shown["oldest_age_seconds"] >= WAIT_MAX_SECONDS
     assert shown["sent"]["last"]["address"] == "127.0.0.1"
     assert "127.0.0.1" in squorum("show", "stuck")
 
     sqs_of_own.receive_message(QueueUrl=stuck)
-    assert json.loads(squorum("show", "stuck", "-o", "json"))["trouble"] == "backlog"
+    assert json.loads(squorum("show", "stuck", "-o", "json"))["problem"] == "backlog"
 
 
-def test_dead_letters_are_trouble_of_both_queues(sqs_of_own, squorum):
-    dead = sqs_of_own.create_queue(QueueName="dead")["QueueUrl"]
-    arn = sqs_of_own.get_queue_attributes(QueueUrl=dead, AttributeNames=["QueueArn"])
-    policy = {"deadLetterTargetArn": arn["Attributes"]["QueueArn"], "maxReceiveCount": "1"}
+@pytest.mark.core
+def test_dead_letters_are_a_problem_of_both_queues(sqs_of_own, squorum):
+    dead = create_queue(sqs_of_own, "dead")
+    policy = {"deadLetterTargetArn": dead.arn, "maxReceiveCount": "1"}
     url = use(sqs_of_own, "poisoned", RedrivePolicy=json.dumps(policy), VisibilityTimeout="0")
     sqs_of_own.send_message(QueueUrl=url, MessageBody="poison")
     assert "Messages" in sqs_of_own.receive_message(QueueUrl=url)
     assert "Messages" not in sqs_of_own.receive_message(QueueUrl=url)
 
-    for _ in range(50):
-        listed = json.loads(squorum("list", "-o", "json"))
-        # Counted when they have arrived.
-        if listed["troubled_count"] == 2:
-            break
-        time.sleep(0.1)
-
-    troubles = {queue["name"]: queue["trouble"] for queue in listed["queues"]}
-    assert troubles == {"poisoned": "dead-letters", "dead": "holds-dead-letters"}
+    listed = wait_for(
+        lambda: json.loads(squorum("list", "-o", "json")), until=lambda it: it["problem_count"] == 2
+    )
+    problems = {queue["name"]: queue["problem"] for queue in listed["queues"]}
+    assert problems == {"poisoned": "dead-letters", "dead": "holds-dead-letters"}
     assert listed["queues"][0]["dead_letters_last_hour"] == 1
     assert listed["queues"][0]["dead_letter_queue"] == "dead"
     assert listed["queues"][0]["problems"][0]["command"].endswith("/dead")
 
-    sqs_of_own.purge_queue(QueueUrl=dead)
+    dead.purge()
     [problem] = json.loads(squorum("show", "poisoned", "-o", "json"))["problems"]
     assert problem["cause"].endswith("That queue is now empty.")
     assert problem["command"] is None
 
 
+@pytest.mark.core
 def test_metrics_name_queues(own_node, sqs_of_own):
     url = use(sqs_of_own, "named")
     sqs_of_own.send_message(QueueUrl=url, MessageBody="12345")
@@ -129,8 +116,8 @@ def test_metrics_name_queues(own_node, sqs_of_own):
     assert own_node.admin_get("/metrics?names=graphite")[0] == 400
 
 
-def test_older_scrapers_get_their_format(own_node):
-    status, text = own_node.admin_get("/metrics", accept="text/plain;version=0.0.4")
+def test_older_scrapers_get_their_format(node):
+    status, text = node.admin_get("/metrics", accept="text/plain;version=0.0.4")
     assert status == 200
     kinds = {line.split()[-1] for line in text.splitlines() if line.startswith("# TYPE ")}
     assert kinds <= {"counter", "gauge", "histogram"}

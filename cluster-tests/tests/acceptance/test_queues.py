@@ -1,12 +1,13 @@
 """Queues: create, find, list, delete."""
 
-import time
-
 import pytest
 
+from squorum_tests.faults.wall_clock import restart_later
 from squorum_tests.sqs import client
 from squorum_tests.sqs.client import ACCOUNT, REGION
-from squorum_tests.sqs.queue import Queue, refused
+from squorum_tests.sqs.queue import Queue, create_queue, queue_on, refused
+
+pytestmark = pytest.mark.core
 
 OTHER_ACCOUNT = "111122223333"
 
@@ -92,7 +93,7 @@ def test_accounts_and_regions_have_their_own_queues(sqs, sqs_of, unique):
     """The region is the credential scope's; equal names are different queues."""
     name = unique()
     clients = [sqs, sqs_of(OTHER_ACCOUNT), sqs_of(region="eu-west-1")]
-    queues = [Queue(it, it.create_queue(QueueName=name)["QueueUrl"]) for it in clients]
+    queues = [create_queue(it, name) for it in clients]
     for number, made in enumerate(queues):
         made.send(str(number))
     assert [made.bodies() for made in queues] == [["0"], ["1"], ["2"]]
@@ -141,14 +142,12 @@ def test_delete_queue_takes_its_messages(sqs, queue):
 
 @pytest.mark.one_protocol
 @pytest.mark.fact("queue.delete")
-@pytest.mark.timeout(120)
-def test_deleted_name_is_free_after_a_minute_and_empty(sqs, queue):
-    made = queue()
+def test_deleted_name_is_free_after_a_minute_and_empty(own_node):
+    made = queue_on(own_node, "jobs")
     made.send("old")
-    deleted = time.monotonic()
     made.delete_queue()
-    time.sleep(61 - (time.monotonic() - deleted))
-    again = Queue(sqs, sqs.create_queue(QueueName=made.name)["QueueUrl"])
+    restart_later(own_node, 61)
+    again = queue_on(own_node, "jobs")
     assert again.bodies() == []
     assert again.counters() == (0, 0, 0)
 
@@ -201,13 +200,12 @@ def test_pages_end(sqs, unique):
 
 
 @pytest.mark.one_protocol
-def test_a_minute_need_not_be_waited_for(make_node):
+def test_a_minute_need_not_be_waited_for(serve):
     """The setting is the node's whose clients ask, and ends with it."""
-    node = make_node(arguments=("--immediate-recreate-and-purge",))
-    node.start()
+    node = serve("--immediate-recreate-and-purge")
     sqs = client.sqs(node.endpoint)
     for round in range(3):
-        made = Queue(sqs, sqs.create_queue(QueueName="again")["QueueUrl"])
+        made = create_queue(sqs, "again")
         for _ in range(2):
             made.send(str(round))
             made.purge()

@@ -48,16 +48,15 @@ def test_unknown_variables_are_named(make_node):
     assert 'names="SQUORUM_PEERS_LIST"' in line
 
 
-def test_seeds_that_come_too_late_are_a_finding(make_node):
-    node: Node = make_node()
-    node.start()
-    assert node.status()["verdict"] == "well"
+def test_seeds_that_come_too_late_are_a_finding(serve):
+    node = serve()
+    assert node.status()["health"] == "healthy"
     node.stop()
     own = f"127.0.0.1:{on_loopback().port}"
     other = f"127.0.0.1:{on_loopback().port}"
     node.arguments = ("--cluster-listen", own, "--seeds", f"{own},{other}")
     node.start()
-    assert node.status()["verdict"] == "degraded"
+    assert node.status()["health"] == "degraded"
     found = {finding["what"]: finding for finding in node.status()["findings"]}
     finding = found["this node has seeds but is the only member of its cluster"]
     assert other in finding["next_step"]

@@ -5,6 +5,8 @@ import pytest
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue, refused
 
+pytestmark = pytest.mark.core
+
 
 class Tagged(Queue):
     def tag(self, **tags: str):

@@ -5,17 +5,19 @@ import time
 import pytest
 
 from squorum_tests.sqs.queue import refused
+from squorum_tests.waiting import wait_for
+
+pytestmark = pytest.mark.core
 
 
 @pytest.mark.fact("handle.new-with-each-receive")
 def test_received_message_is_invisible_for_its_timeout(queue):
-    made = queue(VisibilityTimeout=2)
+    made = queue(VisibilityTimeout=1)
     made.send()
     began = time.monotonic()
     first = made.receive_one()
-    assert made.receive() == []
-    second = made.receive_one(wait=10)
-    assert time.monotonic() - began >= 2
+    second = made.receive_one()
+    assert time.monotonic() - began >= 1
     assert second["MessageId"] == first["MessageId"]
     assert second["ReceiptHandle"] != first["ReceiptHandle"]
     assert second["Attributes"]["ApproximateReceiveCount"] == "2"
@@ -80,10 +82,13 @@ def test_any_earlier_handle_changes_the_timeout(queue):
 
 
 def test_deleted_message_never_comes_back(queue):
+    """The message that is kept returns after the deleted one would have."""
     made = queue(VisibilityTimeout=1)
-    made.send()
+    made.send("deleted")
     made.delete(made.receive_one())
-    assert made.receive(wait=2) == []
+    made.send("kept")
+    assert [made.receive_one()["Body"] for _ in range(2)] == ["kept", "kept"]
+    assert sum(made.counters()) == 1
 
 
 def test_damaged_handle_is_refused(queue):
@@ -117,30 +122,27 @@ def test_change_to_zero_returns_the_message_at_once(queue):
 
 
 def test_extension_and_shortening(queue):
-    made = queue(VisibilityTimeout=4)
-    made.send("extended")
+    made = queue()
     made.send("shortened")
-    messages = {m["Body"]: m for m in made.receive() + made.receive()}
+    shortened = made.receive_one(VisibilityTimeout=600)
+    made.send("extended")
+    made.change(made.receive_one(VisibilityTimeout=1), 600)
     began = time.monotonic()
-    made.change(messages["extended"], 600)
-    made.change(messages["shortened"], 1)
-    assert made.bodies(wait=10) == ["shortened"]
+    made.change(shortened, 1)
+    assert made.bodies(wait=20) == ["shortened"]
     assert time.monotonic() - began >= 1
-    time.sleep(max(0.0, 4.3 - (time.monotonic() - began)))
-    assert "extended" not in made.bodies()
+    assert made.counters() == (0, 2, 0)
 
 
 @pytest.mark.one_protocol
 @pytest.mark.fact("visibility.change-is-not-kept")
 def test_changed_timeout_is_not_kept(queue):
     """The next receive uses the queue's."""
-    made = queue(VisibilityTimeout=4)
+    made = queue(VisibilityTimeout=0)
     made.send()
-    made.change(made.receive_one(), 1)
-    began = time.monotonic()
-    made.receive_one(wait=20)
-    made.receive_one(wait=20)
-    assert time.monotonic() - began >= 4
+    made.change(made.receive_one(VisibilityTimeout=600), 1)
+    made.receive_one()
+    assert made.counters() == (1, 0, 0)
 
 
 @pytest.mark.fact("visibility.change-after-expiry")
@@ -149,7 +151,7 @@ def test_change_after_the_timeout_is_fine(queue):
     made = queue()
     made.send()
     message = made.receive_one(VisibilityTimeout=1)
-    time.sleep(1.2)
+    wait_for(lambda: made.counters() == (1, 0, 0))
     made.change(message, 600)
 
 
@@ -222,10 +224,11 @@ def test_what_nobody_deletes_takes_turns(queue):
 @pytest.mark.fact("message.delayed")
 def test_delayed_message_is_not_in_flight(queue):
     made = queue()
-    made.send(DelaySeconds=2)
+    made.send(DelaySeconds=600)
     assert made.counters() == (0, 0, 1)
-    made.receive_one(wait=10)
-    assert made.counters() == (0, 1, 0)
+    made.send(DelaySeconds=1)
+    made.receive_one()
+    assert made.counters() == (0, 1, 1)
 
 
 @pytest.mark.fact("message.fair-queues")

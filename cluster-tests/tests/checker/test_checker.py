@@ -14,6 +14,8 @@ from squorum_tests.workloads.history import (
     VisibilityChange,
 )
 
+pytestmark = pytest.mark.core
+
 VISIBILITY_TIMEOUT_SECONDS = 10.0
 
 

@@ -12,6 +12,8 @@ from squorum_tests.workloads.continuity import (
 )
 from squorum_tests.workloads.history import Delete, Delivery, EmptyReceive, Failure, History, Send
 
+pytestmark = pytest.mark.core
+
 CUT = Period(started=10.0, ended=40.0)
 WHOLE = Period(started=0.0, ended=60.0)
 RECOVERY_SECONDS_MAX = 3.0

@@ -1,7 +1,6 @@
 """Celery with workers: results, standard and FIFO queues, purging, and deaths of nodes."""
 
 import json
-import time
 from collections import Counter
 from pathlib import Path
 
@@ -11,11 +10,12 @@ from squorum_tests.machines.name_server import NameServer
 from squorum_tests.nodes.cluster import PORT
 from squorum_tests.nodes.shell import Shell
 from squorum_tests.programs import clients
-from squorum_tests.programs.background import ended_by_a_signal, wait_for
+from squorum_tests.programs.background import ended_by_a_signal
 from squorum_tests.programs.outage import JOBS, Outage
 from squorum_tests.programs.stream import Stream, two_deaths
 from squorum_tests.sqs import access_keys, encryption
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.scenarios import NAME
 
 pytestmark = pytest.mark.timeout(900)
@@ -91,10 +91,8 @@ def test_results(python, node, sqs, unique, variables, tmp_path):
     assert made.attributes()["VisibilityTimeout"] == "30"
 
 
-def test_a_user_who_is_limited_to_a_prefix(python, make_node, variables, tmp_path):
-    node = make_node()
-    node.found_closed()
-    node.start()
+def test_a_user_who_is_limited_to_a_prefix(python, serve, variables, tmp_path):
+    node = serve(closed=True)
     root = Shell(tmp_path, node, access_keys.ROOT.environment)
     made = root.json("user", "add", "shop", "--allow", "*", "--queue", "shop-*")
     key = access_keys.AccessKey(made["access_key_id"], made["secret_access_key"])
@@ -144,9 +142,7 @@ def test_two_deaths(cluster, variables, tmp_path):
     ):
         two_deaths(cluster, "celery", lambda: len(set(lines_of(notes))))
         stream.end()
-        deadline = time.monotonic() + DRAIN_SECONDS_MAX
-        while len(set(lines_of(notes))) < len(stream.sent) and time.monotonic() < deadline:
-            time.sleep(0.1)
+        wait_for(lambda: len(set(lines_of(notes))) >= len(stream.sent), seconds=DRAIN_SECONDS_MAX)
         stream.received = Counter(int(line) for line in lines_of(notes))
         stream.judge()
         for line in lines_of(tmp_path / "worker.log"):

@@ -7,10 +7,10 @@ import pytest
 from botocore.config import Config
 from botocore.exceptions import ClientError
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.sqs.controls import set_controls
 from squorum_tests.sqs.queue import code_of
+from squorum_tests.waiting import wait_for
 
 
 @pytest.mark.parametrize("mode", ["legacy", "standard"])

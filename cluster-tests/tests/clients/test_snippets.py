@@ -12,7 +12,6 @@ import re
 import signal
 import subprocess
 import sys
-import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -23,6 +22,7 @@ from squorum_tests.nodes.node import binary
 from squorum_tests.programs import clients
 from squorum_tests.programs.documents import blocks, fenced, shown
 from squorum_tests.repository import ROOT
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.skipif(
     network.why_not_available() is not None, reason=str(network.why_not_available())
@@ -111,9 +111,14 @@ class Reader:
         log = self._directory / "node.log"
         with self.running("squorum serve", log) as node:
             health = [*self._enter, "squorum", "health"]
-            while subprocess.run(health, env=self.environment, capture_output=True).returncode:
+
+            def is_ready() -> bool:
                 assert node.poll() is None, log.read_text()
-                time.sleep(0.1)
+                return not subprocess.run(
+                    health, env=self.environment, capture_output=True
+                ).returncode
+
+            wait_for(is_ready)
             yield
 
     def run(self, script: str) -> str:
@@ -135,11 +140,11 @@ class Reader:
         log = self._directory / "output.log"
         with self.running(script, log) as process:
             if heading in WORKERS:
-                deadline = time.monotonic() + SECONDS_MAX
-                while expected not in log.read_text():
-                    assert process.poll() is None, log.read_text()
-                    assert time.monotonic() < deadline, log.read_text()
-                    time.sleep(0.1)
+                wait_for(
+                    lambda: expected in log.read_text() or process.poll() is not None,
+                    seconds=SECONDS_MAX,
+                )
+                assert expected in log.read_text()
             else:
                 assert process.wait(SECONDS_MAX) == 0, log.read_text()
         print(log.read_text())

@@ -6,7 +6,8 @@ from collections import Counter
 import pytest
 
 from squorum_tests.programs import clients
-from squorum_tests.programs.background import ended_by_a_signal, wait_for
+from squorum_tests.programs.background import ended_by_a_signal
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.every_client
 DIRECTORY = clients.PROGRAMS / "taskiq"

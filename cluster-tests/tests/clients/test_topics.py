@@ -7,12 +7,13 @@ import pytest
 
 from squorum_tests.nodes import keys
 from squorum_tests.programs import clients
-from squorum_tests.programs.background import ended_by_a_signal, wait_for
+from squorum_tests.programs.background import ended_by_a_signal
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS
 from squorum_tests.sqs.policies import allow, document
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import create_queue
 from squorum_tests.sqs.topic import SERVICE, Topic, sns_at, typed
+from squorum_tests.waiting import wait_for
 
 # The folder, the program, and the command line of the AWS CLI.
 PROGRAMS = {
@@ -79,7 +80,7 @@ def test_the_validator_of_aws_accepts_signatures(make_node, tmp_path):
         Topic(sns_at(node.endpoint), "t"),
         client.sqs(node.endpoint, account=OTHER_ACCOUNTS[0]),
     )
-    topic.may_send_to(inbox := Queue(sqs, sqs.create_queue(QueueName="q")["QueueUrl"]))
+    topic.may_send_to(inbox := create_queue(sqs, "q"))
     topic.subscribe(inbox)
     (confirmation,) = inbox.bodies()
     topic.sns.confirm_subscription(TopicArn=topic.arn, Token=json.loads(confirmation)["Token"])

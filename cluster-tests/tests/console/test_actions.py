@@ -7,9 +7,9 @@ import pytest
 from playwright.sync_api import expect
 
 from squorum_tests.browser.console import queue_route
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.sqs.policies import allow, document
 from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.waiting import wait_for
 
 LONG = pytest.mark.long("repeats the console's actions in another configuration")
 # The short form uses the configuration with the most parts: signatures, a host name and a prefix.
@@ -209,7 +209,7 @@ def test_a_slow_redrive_can_be_cancelled(console, scene):
     (task,) = scene.sqs.list_message_move_tasks(SourceArn=dead.arn)["Results"]
     assert (task["Status"], task["MaxNumberOfMessagesPerSecond"]) == ("CANCELLED", 1)
     moved = task["ApproximateNumberOfMessagesMoved"]
-    settled(lambda: source.counters()[0] == moved or None, "the moved messages did not arrive")
+    wait_for(lambda: source.counters()[0] == moved)
     assert dead.counters()[0] == 150 - moved > 0
 
 

@@ -62,10 +62,9 @@ def test_a_group_can_be_viewed_and_deleted(console, scene):
 
 
 @LONG
-def test_dead_letters_return_to_their_subscription_alone(make_node, open_console):
+def test_dead_letters_return_to_their_subscription_alone(serve, open_console):
     with WebEndpoint() as web:
-        node = make_node(arguments=("--push-allow", web.url))
-        node.start()
+        node = serve("--push-allow", web.url)
         scene = Scene(node)
         topic, dead, other = scene.topic("events"), scene.queue("dead"), scene.queue("other")
         topic.subscribe(other, RawMessageDelivery="true")

@@ -9,7 +9,7 @@ from squorum_tests.browser.console import queue_route
 from squorum_tests.browser.scene import Scene
 from squorum_tests.faults.fake_kms import FakeKms
 from squorum_tests.sqs import client
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import create_queue
 
 pytestmark = pytest.mark.xdist_group("console")
 
@@ -19,7 +19,7 @@ pytestmark = pytest.mark.xdist_group("console")
 )
 def test_a_topic_outside_the_default_partition_can_be_used(console, scene, region, partition):
     sqs = client.sqs(scene.node.endpoint, region=region)
-    inbox = Queue(sqs, sqs.create_queue(QueueName="inbox")["QueueUrl"])
+    inbox = create_queue(sqs, "inbox")
     sns = client.make(scene.node.endpoint, None, region=region, service="sns")
     arn = sns.create_topic(Name="events")["TopicArn"]
     assert arn.startswith(f"arn:{partition}:")

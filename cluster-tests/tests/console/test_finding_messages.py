@@ -6,6 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from squorum_tests.browser.console import queue_route
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.xdist_group("console")
 LONG = pytest.mark.long("needs a browser for a rare case")
@@ -19,8 +20,7 @@ def test_a_search_finds_the_text_and_the_id_that_the_list_shows(console, scene):
     topic.subscribe(queue)
     topic.publish(json.dumps({"customer": "Müller"}))
     topic.publish("another")
-    while len(messages := scene.messages(queue)) < 3:
-        console.page.wait_for_timeout(50)
+    messages = wait_for(lambda: scene.messages(queue), until=lambda it: len(it) >= 3)
     (short_id,) = [it["MessageId"][:8] for it in messages if "customer" in it["Body"]]
     console.open(queue_route("inbox", "messages"))
     console.button("More filters").click()

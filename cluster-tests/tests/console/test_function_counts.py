@@ -1,6 +1,5 @@
 """The numbers on a function's page agree with the function's own log."""
 
-import json
 import time
 from datetime import UTC, datetime
 
@@ -10,8 +9,6 @@ from playwright.sync_api import expect
 from squorum_tests.browser.console import function_route
 from squorum_tests.browser.scene import Scene
 from squorum_tests.nodes.cluster import on_loopback, output_of, started
-from squorum_tests.nodes.leaders import settled
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.function import ERROR, THROTTLED, failures, write_configuration
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
@@ -19,16 +16,13 @@ from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.mapping import PARTIAL_RESPONSES, Mapping, lambda_at
 from squorum_tests.sqs.policies import allow
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.xdist_group("console")
 
 
 def get(node, path: str) -> dict:
-    def attempt() -> dict | None:
-        status, text = node.admin_get(path, 30)
-        return json.loads(text) if status == 200 else None
-
-    return settled(attempt, f"cannot read {path}")
+    return wait_for(lambda: node.admin_json(path), ignoring=AssertionError)
 
 
 def delivery(node) -> dict:
@@ -144,7 +138,7 @@ def test_the_counts_follow_a_runner_that_moves(tmp_path, failing_function, open_
     cluster = on_loopback(tmp_path, write_configuration(tmp_path / "squorum.toml", [function]))
 
     def runner() -> int:
-        return ids.index(settled(lambda: delivery(node)["runner"], "there is no runner"))
+        return ids.index(wait_for(lambda: delivery(node)["runner"]))
 
     def call(errors: int) -> None:
         """Sends a message that fails this many times and then succeeds."""

@@ -1,6 +1,5 @@
 """The console explains an outage, marks its data as stale, and resumes by itself."""
 
-import contextlib
 import json
 import re
 
@@ -10,10 +9,10 @@ from playwright.sync_api import expect
 from squorum_tests.browser.console import HOST_NAME, queue_route
 from squorum_tests.browser.scene import Scene
 from squorum_tests.nodes.cluster import on_loopback
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.node import ADMIN_DEADLINE_SECONDS
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.client import ACCOUNT
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.xdist_group("console")
 LONG = pytest.mark.long("waits for several outages")
@@ -74,7 +73,7 @@ def test_with_a_node_killed_and_then_without_a_quorum(three, open_console):
     expect(outage).to_have_count(0)
     expect(console.rows("Queues")).to_contain_text("OK")
     expect(console.main).not_to_contain_text("Stale")
-    settled(lambda: staleness(node) == {None} or None, "the admin API still reports stale data")
+    wait_for(lambda: staleness(node) == {None})
 
 
 @LONG
@@ -86,13 +85,7 @@ def test_a_node_that_restarts_alone_does_not_pass_old_data_off_as_current(three,
     orders.delete_queue()
     three.kill(1, 2)
     node.spawn()
-
-    def first_list() -> dict | None:
-        with contextlib.suppress(OSError):
-            status, text = node.admin_get("/queues", ADMIN_DEADLINE_SECONDS)
-            return json.loads(text) if status == 200 else None
-
-    listed = settled(first_list, "the node lists no queues")
+    listed = wait_for(lambda: node.admin_json("/queues"), ignoring=(AssertionError, OSError))
     assert [(it["name"], bool(it["stale"])) for it in listed["queues"]] == [("orders", True)]
     console = open_console(node)
     console.open()
@@ -105,7 +98,7 @@ def test_a_node_that_restarts_alone_does_not_pass_old_data_off_as_current(three,
 @LONG
 def test_a_node_that_is_cut_off_while_the_others_serve(make_large_cluster, open_console):
     arguments = ("--shards", "2", "--allowed-hosts", HOST_NAME)
-    cluster = make_large_cluster(3, 3, replication_factor=None, arguments=arguments)
+    cluster = make_large_cluster(3, 3, arguments=arguments)
     cluster.start()
     scene = Scene(cluster.nodes[0])
     gone = scene.queue("gone")
@@ -226,7 +219,7 @@ def test_data_is_marked_as_stale_while_the_console_has_lost_its_node(console, sc
 @LONG
 def test_a_cut_link_and_a_slow_node_are_named(make_large_cluster, open_console):
     arguments = ("--shards", "2", "--allowed-hosts", HOST_NAME)
-    cluster = make_large_cluster(3, 3, replication_factor=None, arguments=arguments)
+    cluster = make_large_cluster(3, 3, arguments=arguments)
     cluster.start()
     # The browser connects only to the loopback interface, and the nodes have their own networks.
     console = open_console(cluster.nodes[2], is_proxied=True)

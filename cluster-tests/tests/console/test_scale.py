@@ -13,11 +13,11 @@ from playwright.sync_api import expect
 from squorum_tests.browser.console import queue_route
 from squorum_tests.nodes.cluster import on_loopback
 from squorum_tests.nodes.load import load
-from squorum_tests.programs.background import wait_for
 from squorum_tests.reports.runs import median_and_range
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.selected import Browser
 from squorum_tests.sqs.topic import queue_at
+from squorum_tests.waiting import wait_for
 
 pytestmark = [
     pytest.mark.long("measures speed, which needs an idle machine"),

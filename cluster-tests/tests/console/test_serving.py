@@ -3,7 +3,6 @@
 import gzip
 import json
 import re
-import time
 from urllib.parse import urlencode
 
 import pytest
@@ -20,6 +19,7 @@ from squorum_tests.sqs.queue import code_of
 from squorum_tests.sqs.raw_http import RawConnection
 from squorum_tests.sqs.signatures import Request, Signer
 from squorum_tests.sqs.topic import Topic, queue_at, sns_at, typed
+from squorum_tests.waiting import wait_for
 
 DIST = REPOSITORY / "console/dist"
 TYPES = {
@@ -45,11 +45,8 @@ def through_admin(node: Node, service: str, key: AccessKey = ROOT):
 
 
 @pytest.fixture
-def closed(make_node):
-    node = make_node()
-    node.found_closed()
-    node.start()
-    return node
+def closed(serve):
+    return serve(closed=True)
 
 
 def test_the_bundle_is_smaller_than_250_kb_when_compressed():
@@ -57,12 +54,13 @@ def test_the_bundle_is_smaller_than_250_kb_when_compressed():
     assert sum(len(gzip.compress(path.read_bytes())) for path in DIST.iterdir()) < 250_000
 
 
-def test_files_have_their_types_a_policy_and_a_tag(closed):
+@pytest.mark.core
+def test_files_have_their_types_a_policy_and_a_tag(closed_node):
     for path in ("/", "/console"):
-        answer = admin(closed, path).send()
+        answer = admin(closed_node, path).send()
         assert (answer.status, answer.headers["location"]) == (302, "console/")
     for name, content_type in TYPES.items():
-        request = admin(closed, "/console/" + name.removesuffix("index.html"))
+        request = admin(closed_node, "/console/" + name.removesuffix("index.html"))
         # A link on another site must be able to open the console.
         answer = request.having(sec_fetch_site="cross-site").send()
         assert (answer.status, answer.headers["content-type"]) == (200, content_type)
@@ -75,18 +73,18 @@ def test_files_have_their_types_a_policy_and_a_tag(closed):
         cached = request.having(if_none_match=answer.headers["etag"]).send()
         assert (cached.status, cached.body) == (304, b"")
         assert request.having(if_none_match='"old"').send().status == 200
-    assert admin(closed, "/console/../status").send().status == 404
-    assert admin(closed, "/console/", "POST").send().status == 405
-    assert closed.wait_for_log(f"Web console: http://localhost:{closed.admin_port}/console/")
+    assert admin(closed_node, "/console/../status").send().status == 404
+    assert admin(closed_node, "/console/", "POST").send().status == 405
+    assert closed_node.wait_for_log(
+        f"Web console: http://localhost:{closed_node.admin_port}/console/"
+    )
 
 
 def test_the_page_is_served_while_the_node_waits_for_its_seeds(tmp_path):
     node = on_loopback(tmp_path).nodes[0]
     try:
         node.spawn()
-        while node.admin_get("/health/live")[0] != 200:
-            assert node.is_running(), node.log_tail()
-            time.sleep(0.05)
+        wait_for(lambda: node.admin_get("/health/live")[0] == 200)
         assert admin(node, "/console/").send().status == 200
         assert admin(node, "/session").send().status == 503
         assert sqs_call(node, "ListQueues").send().status == 503
@@ -94,10 +92,9 @@ def test_the_page_is_served_while_the_node_waits_for_its_seeds(tmp_path):
         node.remove()
 
 
-def test_console_off_removes_the_page_and_the_aws_route(make_node, tmp_path):
+def test_console_off_removes_the_page_and_the_aws_route(serve, tmp_path):
     (tmp_path / "squorum.toml").write_text('console = "off"\n')
-    node = make_node(arguments=("--config", str(tmp_path / "squorum.toml")))
-    node.start()
+    node = serve("--config", str(tmp_path / "squorum.toml"))
     for request in (admin(node, "/"), admin(node, "/console/"), sqs_call(node, "ListQueues")):
         answer = request.send()
         assert (answer.status, b"--console off" in answer.body) == (404, True)
@@ -106,6 +103,7 @@ def test_console_off_removes_the_page_and_the_aws_route(make_node, tmp_path):
     assert "Web console" not in node.log_tail()
 
 
+@pytest.mark.core
 def test_sessions_of_the_root_and_of_users_work_on_the_admin_port(closed):
     unsigned = admin(closed, "/session").having(host="queues.internal").send().json
     assert (unsigned["authentication"], unsigned["caller"]) == ("enabled", None)
@@ -143,9 +141,8 @@ def test_the_aws_route_takes_the_largest_message_and_returns_urls_of_the_sqs_por
     assert sqs.receive_message(QueueUrl=url, WaitTimeSeconds=20)["Messages"][0]["Body"] == body
 
 
-def test_a_browser_can_neither_receive_nor_use_an_unknown_host(make_node):
-    node = make_node(arguments=("--auto-create-queues",))
-    node.start()
+def test_a_browser_can_neither_receive_nor_use_an_unknown_host(serve):
+    node = serve("--auto-create-queues")
     (queue := queue_at(node.endpoint, "q")).send()
     receive = sqs_call(node, "ReceiveMessage", QueueUrl=queue.url)
     for headers in ({"origin": f"http://{receive.host}"}, {"sec_fetch_site": "same-origin"}):

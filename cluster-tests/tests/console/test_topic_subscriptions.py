@@ -8,7 +8,6 @@ from playwright.sync_api import expect
 
 from squorum_tests.browser.console import Console, queue_route, topic_route
 from squorum_tests.browser.scene import Scene
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.programs.web_endpoint import WebEndpoint
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
@@ -17,6 +16,7 @@ from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.topic import Topic, queue_arn
 from squorum_tests.sqs.web_subscriber import CONFIRMATION, WebSubscriber, redrive_to
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.xdist_group("console")
 LONG = pytest.mark.long("starts a node and a browser for one more case of a subscription")
@@ -77,7 +77,7 @@ def test_undeliverable_messages_are_attributed_to_their_subscription(console, sc
     console.submit("Publish")
     matches = console.dialog.get_by_role("list", name="Matches").get_by_role("listitem")
     expect(matches).to_have_text(["gonematches, but the queue does not exist", "inboxmatches"])
-    settled(lambda: dead.counters()[0] or None, "no dead letter arrived")
+    wait_for(lambda: dead.counters()[0])
     console.save("Close")
 
     console.button(f"Unsubscribe {queue_arn('gone')}").click()
@@ -181,10 +181,9 @@ def test_mistakes_name_their_field(console, scene):
 
 
 @LONG
-def test_an_unconfirmed_endpoint_is_not_filtered_out(make_node, open_console):
+def test_an_unconfirmed_endpoint_is_not_filtered_out(serve, open_console):
     with WebEndpoint() as web:
-        node = make_node(arguments=("--push-allow", web.url))
-        node.start()
+        node = serve("--push-allow", web.url)
         topic = Scene(node).topic("events")
         webhook = WebSubscriber(topic, web.route("/hook"), FilterPolicy={"kind": ["book"]})
         console = open_console(node)

@@ -8,11 +8,11 @@ from playwright.sync_api import expect
 
 from squorum_tests.browser.console import queue_route, topic_route
 from squorum_tests.browser.servers import empty_page
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.mapping import Mapping, lambda_at
 from squorum_tests.sqs.topic import typed
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.xdist_group("console")
 LONG = pytest.mark.long("visits more pages with the same texts")
@@ -124,7 +124,7 @@ def test_the_checks_detect_a_page_that_misbehaves(console):
     with pytest.raises(AssertionError):
         assert_only_text(console)
     # Playwright delivers events only during its own calls.
-    settled(lambda: console.page.evaluate("null") or console.incidents or None, "no incident")
+    wait_for(lambda: console.page.evaluate("null") or console.incidents)
     assert console.incidents == ["script-src-attr blocked inline"]
     console.incidents.clear()
 

@@ -1,6 +1,5 @@
 """An HTTPS webhook is managed through the console, which must agree with the webhook's own log."""
 
-import json
 import re
 
 import pytest
@@ -9,11 +8,11 @@ from playwright.sync_api import expect
 from squorum_tests.browser.console import topic_route
 from squorum_tests.browser.scene import Scene
 from squorum_tests.nodes import keys
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.programs.web_endpoint import Request, Response, WebEndpoint
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.topic import Subscription, follow
 from squorum_tests.sqs.web_subscriber import retries
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.xdist_group("console")
 
@@ -105,8 +104,7 @@ def test_a_webhook_fails_and_recovers(make_node, open_console, tmp_path):
         logged = {"published": 5, "delivered": 3, "filtered": 0, "failed": failed}
         logged |= {"dead_letters": 1, "dropped": 1}
 
-        def charts_agree() -> bool | None:
-            history = json.loads(node.admin_get(f"/topics/{ACCOUNT}/events/history")[1])
-            return {name: sum(history[name]) for name in logged} == logged or None
-
-        settled(charts_agree, f"the charts do not add up to {logged}")
+        wait_for(
+            lambda: node.admin_json(f"/topics/{ACCOUNT}/events/history"),
+            until=lambda history: {name: sum(history[name]) for name in logged} == logged,
+        )

@@ -3,7 +3,6 @@
 import pytest
 
 from squorum_tests.nodes import keys
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import delete_all
@@ -24,6 +23,7 @@ from squorum_tests.sqs.redrive import move_back, send_dead_letters
 from squorum_tests.sqs.selected import Browser
 from squorum_tests.sqs.topic import Topic, sns_at, typed
 from squorum_tests.sqs.web_subscriber import WebSubscriber, immediate_retries, redrive_to
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import make, policy
 
 SECRET = "card-of-a-customer"
@@ -69,6 +69,7 @@ def only_cause(node, dead: Queue, source: str | None) -> tuple[str, str]:
     return cause["Kind"], cause["Text"]
 
 
+@pytest.mark.core
 @pytest.mark.parametrize("suffix", ["", ".fifo"], ids=["standard", "fifo"])
 def test_a_timeout_a_return_and_an_error_are_told_apart(node, sqs, unique, suffix):
     dead = make(sqs, unique(suffix))

@@ -6,8 +6,7 @@ import time
 
 import pytest
 
-from squorum_tests.nodes.leaders import settled, wait_for_leader
-from squorum_tests.programs.background import wait_for
+from squorum_tests.nodes.leaders import wait_for_leader
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import send_all
@@ -23,6 +22,7 @@ from squorum_tests.sqs.controls import (
 from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.selected import Browser
 from squorum_tests.sqs.web_subscriber import WebSubscriber, retries
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.pollers import Pollers
 
 CONSUMERS = 20
@@ -111,7 +111,7 @@ def test_a_failing_webhook_stays_failing_when_its_runner_is_killed(cluster, topi
     """The next attempt is far away, so the new runner cannot learn of the failure by itself."""
     # A runner needs two seconds to save a new failure, so the job must not move before the kill.
     leads = None
-    while leads != (leads := [it["leads"] for it in cluster.nodes[0].status()["nodes"]]):
+    while leads != (leads := [it["leader_count"] for it in cluster.nodes[0].status()["nodes"]]):
         time.sleep(CALM_SECONDS)
     policy = retries(10, delay=300, numNoDelayRetries=3)
     hook = WebSubscriber(topic, route(), DeliveryPolicy=policy).confirm()
@@ -136,7 +136,7 @@ def test_a_failing_webhook_stays_failing_when_its_runner_is_killed(cluster, topi
         assert found["delivery"]["state"] != "running"
         return found if found["delivery"]["runner"] not in (None, before["runner"]) else None
 
-    after = settled(taken_over, "no node took over the subscription", 90)
+    after = wait_for(taken_over)
     cluster.start_node(dying)
     assert (after["problem"], after["delivery"]["state"]) == ("failing", "failing")
     for field in ("failing_since_ms", "last_error"):

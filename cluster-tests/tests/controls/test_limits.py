@@ -7,7 +7,6 @@ import pytest
 
 from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.large_cluster import LargeCluster
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import bulk, client, overflow
 from squorum_tests.sqs.controls import FULL, burst_used, set_controls, through
 from squorum_tests.sqs.placed import HIGH_THROUGHPUT
@@ -15,6 +14,7 @@ from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.sqs.selected import Browser, dead_letter_all
 from squorum_tests.sqs.topic import RAW
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import make
 from squorum_tests.workloads.pollers import Pollers
 
@@ -78,6 +78,7 @@ def test_the_check_of_rates_finds_the_worst_period():
     assert burst_used([0, 9000, 9250, 9500, 20_000], 2) == 2
 
 
+@pytest.mark.core
 def test_max_rate(backlog):
     """No partition starves while new messages keep arriving."""
     nodes, jobs = backlog
@@ -94,6 +95,7 @@ def test_max_rate(backlog):
     assert burst_used(pollers.times_ms, rate) <= 10
 
 
+@pytest.mark.core
 def test_max_in_flight(backlog):
     nodes, jobs = backlog
     earlier = jobs.receive_one(VisibilityTimeout=3600)
@@ -116,6 +118,7 @@ def test_max_in_flight(backlog):
         assert_settles_at(14, 3)
 
 
+@pytest.mark.core
 def test_max_messages(backlog):
     nodes, jobs = backlog
     stored = jobs.counters()[0]

@@ -7,7 +7,6 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from botocore.exceptions import ClientError
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.size import LONG, size
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.controls import (
@@ -20,6 +19,7 @@ from squorum_tests.sqs.controls import (
 )
 from squorum_tests.sqs.redrive import move_back, send_dead_letters
 from squorum_tests.sqs.selected import Browser, dead_letter_all
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.pollers import Pollers
 
 RESUME_MS_MAX = 1000
@@ -31,6 +31,7 @@ def total(nodes, name: str) -> float:
     return sum(node.metric(name) for node in nodes)
 
 
+@pytest.mark.core
 def test_waiting_consumers_get_nothing_until_the_queue_is_resumed(
     shared_nodes, queue, function, connect, run
 ):

@@ -4,7 +4,6 @@ import time
 
 import pytest
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.function import ERROR, SUCCESS
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs import client
@@ -14,6 +13,7 @@ from squorum_tests.sqs.mapping import filters
 from squorum_tests.sqs.queue import code_of
 from squorum_tests.sqs.topic import sns_at
 from squorum_tests.sqs.web_subscriber import WebSubscriber, immediate_retries, in_turn, redrive_to
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import policy
 from squorum_tests.workloads.pollers import Pollers
 
@@ -130,12 +130,9 @@ def test_topics_and_functions_have_a_history(
         assert len({len(history[outcome]) for outcome in OUTCOMES}) == 1
         return tuple(sum(history[outcome]) for outcome in OUTCOMES)
 
-    for path, counts in expected.items():
+    for path in expected:
         for each in shared_nodes:
-            deadline = time.monotonic() + 60
-            while totals(each, path) != counts and time.monotonic() < deadline:
-                time.sleep(0.2)
-            assert totals(each, path) == counts, path
+            wait_for(lambda each=each, path=path: totals(each, path) == expected[path])
     (details,) = (it for it in get(node, "/functions")["functions"] if it["name"] == name)
     (listed,) = (it for it in get(node, "/topics")["topics"] if it["arn"] == topic.arn)
     recent = [it["last_minute"] for it in (get(node, of_topic), listed, details)]

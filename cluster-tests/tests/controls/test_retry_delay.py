@@ -5,13 +5,13 @@ Most tests read the end of a long wait from a peek, and then end the wait by rel
 
 import pytest
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.function import ERROR, SUCCESS, receive_count
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.controls import first_receive_ms, now_ms, set_controls
 from squorum_tests.sqs.queue import code_of
 from squorum_tests.sqs.selected import Browser
 from squorum_tests.sqs.web_subscriber import in_turn
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import policy
 
 JITTER = 1.2
@@ -61,6 +61,7 @@ def test_the_wait_begins_when_the_visibility_timeout_ends(node, make):
     assert timed_out + 100_000 <= visible_at <= now_ms() + 100_000 * JITTER
 
 
+@pytest.mark.core
 def test_a_waiting_poll_gets_the_message_when_its_wait_ends(make):
     jobs = make(VisibilityTimeout=3600)
     set_controls(jobs, retry_delay="min=1s")

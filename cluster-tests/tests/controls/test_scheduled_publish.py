@@ -2,11 +2,11 @@
 
 import json
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.controls import first_receive_ms, now_ms
 from squorum_tests.sqs.queue import refused
 from squorum_tests.sqs.topic import RAW, Topic, queue_arn, typed
 from squorum_tests.sqs.web_subscriber import WebSubscriber, redrive_to
+from squorum_tests.waiting import wait_for
 
 ATTRIBUTE = "squorum.deliver-at"
 HOUR_MS = 3_600_000

@@ -2,12 +2,12 @@
 
 import pytest
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.bulk import send_all
 from squorum_tests.sqs.controls import FULL, diagnosed, get, problems_of, set_controls
 from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.sqs.selected import dead_letter_all
+from squorum_tests.waiting import wait_for
 
 BODIES = ["0", "1", "2"]
 

@@ -4,7 +4,6 @@ import json
 
 import pytest
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.function import ERROR, SUCCESS
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs import client
@@ -21,6 +20,7 @@ from squorum_tests.sqs.web_subscriber import (
     retries,
     subscribe,
 )
+from squorum_tests.waiting import wait_for
 
 SIGNED_FIELDS = "Message MessageId Subject Timestamp TopicArn Type"
 

@@ -2,7 +2,6 @@
 
 import pytest
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.sqs.controls import (
     PREFIX,
@@ -15,6 +14,7 @@ from squorum_tests.sqs.controls import (
     through,
 )
 from squorum_tests.sqs.queue import Queue, code_of, refused
+from squorum_tests.waiting import wait_for
 
 ALL = {
     "retry_delay": "max=600s min=1s",

@@ -6,7 +6,6 @@ import os
 import re
 import shutil
 import subprocess
-import time
 import urllib.error
 import urllib.parse
 import urllib.request
@@ -18,14 +17,14 @@ import pytest
 from squorum_tests.machines import network
 from squorum_tests.nodes.cluster import peers_on_loopback
 from squorum_tests.nodes.node import binary, free_port
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.documents import shown
 from squorum_tests.repository import ROOT
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT as ROOT_KEY
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, create_queue
 from squorum_tests.sqs.topic import Topic, sns_at
 from squorum_tests.sqs.web_subscriber import function_arn, subscribe
+from squorum_tests.waiting import wait_for
 
 EXAMPLE = ROOT / "examples/monitoring"
 INSTALLED = Path.home() / ".cache/squorum/promtool"
@@ -231,13 +230,11 @@ def test_alerts_fire_in_a_real_prometheus(make_cluster, tmp_path):
     with prometheus(cluster.nodes, tmp_path) as query:
 
         def wait_until_firing(alert: str, count: int = 1) -> None:
-            deadline = time.monotonic() + 180
-            while len(query(f'ALERTS{{alertname="{alert}", alertstate="firing"}}')) != count:
-                assert time.monotonic() < deadline, query("ALERTS")
-                time.sleep(1)
+            firing = f'ALERTS{{alertname="{alert}", alertstate="firing"}}'
+            wait_for(lambda: len(query(firing)) == count, seconds=180, interval=1)
 
         wait_until_firing("SquorumCertificateExpires")
-        dead = Queue(sqs, sqs.create_queue(QueueName="dead")["QueueUrl"])
+        dead = create_queue(sqs, "dead")
         policy = json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1})
         for number in range(6):
             created = sqs.create_queue(QueueName=f"q{number}", Attributes={"RedrivePolicy": policy})

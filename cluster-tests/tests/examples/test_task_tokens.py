@@ -6,11 +6,12 @@ import sys
 import pytest
 
 from squorum_tests.programs import clients, moto
-from squorum_tests.programs.background import ended_by_a_signal, wait_for
+from squorum_tests.programs.background import ended_by_a_signal
 from squorum_tests.programs.documents import blocks
 from squorum_tests.programs.web_endpoint import Response, WebEndpoint
 from squorum_tests.repository import ROOT
 from squorum_tests.sqs import access_keys, encryption
+from squorum_tests.waiting import wait_for
 
 EXAMPLE = ROOT / "examples/task_tokens"
 

@@ -23,13 +23,13 @@ KINDS = {
 }
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def authority(tmp_path_factory):
     """The directory of the CA that the shared nodes trust."""
     return tmp_path_factory.mktemp("authority")
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def stock(authority, tmp_path_factory):
     certificates = {
         "https": make_certificates(authority, "right", "127.0.0.1"),
@@ -47,7 +47,7 @@ def stock(authority, tmp_path_factory):
             function.endpoint.close()
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def shared_nodes(request, tmp_path_factory, stock, authority):
     directory = tmp_path_factory.mktemp("functions")
     functions = [function for functions in stock.values() for function in functions]

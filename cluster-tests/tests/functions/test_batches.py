@@ -4,18 +4,19 @@ import time
 
 import pytest
 
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.programs.function import receive_count
 from squorum_tests.sqs.bulk import send_all, wait_until_empty
+from squorum_tests.waiting import wait_for
 
 MIB = 1024 * 1024
 EVENT_BYTES_MAX = 6 * MIB
 
 
 def wait_until_in_flight(source, count):
-    settled(lambda: source.counters() == (0, count, 0) or None, "the messages were not received")
+    wait_for(lambda: source.counters() == (0, count, 0))
 
 
+@pytest.mark.core
 @pytest.mark.lambda_fact("7.1 8.1")
 @pytest.mark.parametrize("size", [1, 4, 10])
 def test_a_backlog_is_delivered_in_batches_and_deleted(node, connect, queue, function, size):

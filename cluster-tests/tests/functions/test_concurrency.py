@@ -4,11 +4,11 @@ import time
 
 import pytest
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.function import ERROR, THROTTLED, receive_count
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.mapping import PARTIAL_RESPONSES
+from squorum_tests.waiting import wait_for
 
 # Calls beyond the limit would start within this time, unless the machine is very busy.
 SETTLE_SECONDS = 0.3

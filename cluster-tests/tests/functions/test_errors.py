@@ -6,7 +6,7 @@ import pytest
 
 from squorum_tests.sqs.client import ACCOUNT, REGION
 from squorum_tests.sqs.mapping import Mapping, filters, rejected
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import create_queue
 
 NEEDS_WINDOW = (
     "Maximum batch window in seconds must be greater than 0 "
@@ -72,7 +72,7 @@ def test_streams_and_their_settings_are_rejected(api, check, connect, queue, fun
 def test_the_queue_must_be_in_the_region_of_the_function(connect, sqs_of, unique, function):
     sqs = sqs_of(region="eu-west-1")
     with rejected():
-        connect(Queue(sqs, sqs.create_queue(QueueName=unique())["QueueUrl"]), function)
+        connect(create_queue(sqs, unique()), function)
 
 
 @pytest.mark.lambda_fact("2.4 4.7")

@@ -15,7 +15,7 @@ from squorum_tests.sqs.access_keys import SECRET, AccessKey
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.client import REGION
 from squorum_tests.sqs.mapping import PARTIAL_RESPONSES, Mapping, lambda_at
-from squorum_tests.sqs.queue import Queue, md5
+from squorum_tests.sqs.queue import create_queue, md5
 from squorum_tests.sqs.redrive import dead_letter, send_dead_letters
 
 ATTRIBUTES = {
@@ -35,7 +35,7 @@ STANDARD = {
 def call_once(node, function):
     """Returns the request by which a node of the test's own delivers one message."""
     sqs = client.sqs(node.endpoint)
-    source = Queue(sqs, sqs.create_queue(QueueName=function.name)["QueueUrl"])
+    source = create_queue(sqs, function.name)
     Mapping(lambda_at(node.endpoint), source.arn, function.name)
     source.send("é")
     return function.route.wait_for(1)[0]
@@ -148,11 +148,10 @@ def test_signatures_match_those_of_botocore(node_with):
     assert (request.target, given["Signature"]) == (path, signer.signature(text, same))
 
 
-def test_a_password_in_the_url_is_sent_as_basic_authentication(make_node):
+def test_a_password_in_the_url_is_sent_as_basic_authentication(serve):
     with Function("guarded") as function:
         url = function.url.replace("//", "//ana:open%2Csesame@")
-        node = make_node(arguments=("--function", f"guarded={url}"))
-        node.start()
+        node = serve("--function", f"guarded={url}")
         request = call_once(node, function)
     credentials = base64.b64encode(b"ana:open,sesame").decode()
     assert request.headers["Authorization"] == f"Basic {credentials}"

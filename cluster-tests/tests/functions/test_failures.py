@@ -12,8 +12,9 @@ from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.mapping import PARTIAL_RESPONSES, Mapping, lambda_at
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import create_queue
 from squorum_tests.sqs.redrive import send_dead_letters
+from squorum_tests.waiting import wait_for
 
 MIB = 1024 * 1024
 
@@ -132,10 +133,7 @@ def test_https_needs_a_trusted_certificate_for_the_right_name(connect, queue, ta
     for function in (take("wrong-name"), take("wrong-ca")):
         mapping = connect(source, function)
         source.send()
-        deadline = time.monotonic() + 60
-        while function.endpoint.connections < 3:
-            assert time.monotonic() < deadline, "the node does not try again"
-            time.sleep(0.05)
+        wait_for(lambda it=function: it.endpoint.connections >= 3)
         mapping.delete()
         message = source.receive_one(wait=20)
         assert message["Attributes"]["ApproximateReceiveCount"] == "1"
@@ -147,7 +145,7 @@ def test_huge_responses_do_not_fill_the_nodes_memory(node_with):
     node = node_with(function := Function("huge"))
     node.start()
     sqs = client.sqs(node.endpoint)
-    source = Queue(sqs, sqs.create_queue(QueueName="jobs")["QueueUrl"])
+    source = create_queue(sqs, "jobs")
     Mapping(lambda_at(node.endpoint), source.arn, function.name, BatchSize=1, **PARTIAL_RESPONSES)
     source.set(VisibilityTimeout=1)
     before = node.peak_resident_bytes()

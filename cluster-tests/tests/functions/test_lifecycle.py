@@ -6,12 +6,11 @@ import time
 
 import pytest
 
-from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.programs.function import Function
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import wait_until_empty
-from squorum_tests.sqs.mapping import PARTIAL_RESPONSES, Mapping, filters, lambda_at, rejected
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.mapping import PARTIAL_RESPONSES, Mapping, filters, lambda_at
+from squorum_tests.sqs.queue import Queue, create_queue
 
 
 def assert_left_alone(source, function):
@@ -23,8 +22,7 @@ def assert_left_alone(source, function):
 
 
 def new_queue(node, name="jobs") -> Queue:
-    sqs = client.sqs(node.endpoint, attempts=3)
-    return Queue(sqs, sqs.create_queue(QueueName=name)["QueueUrl"])
+    return create_queue(client.sqs(node.endpoint, attempts=3), name)
 
 
 @pytest.mark.lambda_fact("2.3")
@@ -138,23 +136,3 @@ def test_a_hanging_call_delays_a_stop_by_at_most_ten_seconds(node_with):
     node.start()
     wait_until_empty(source)
     assert len(function.events) == 2
-
-
-def test_an_upgraded_cluster_needs_upgrade_finish(node_with, released_program, tmp_path):
-    node = node_with(function := Function("resize"))
-    with_function, node.arguments, node.program = node.arguments, (), released_program
-    node.start()
-    source = new_queue(node)
-    source.send("from before")
-    node.stop()
-    node.arguments, node.program = with_function, None
-    node.start()
-    api = lambda_at(node.endpoint)
-    with rejected("…squorum upgrade finish"):
-        Mapping(api, source.arn, "resize")
-    assert api.list_event_source_mappings()["EventSourceMappings"] == []
-    admin = f"http://127.0.0.1:{node.admin_port}"
-    finished = run_as_user(tmp_path, "upgrade", "finish", SQUORUM_ADMIN=admin)
-    assert finished.returncode == 0, finished.stdout + finished.stderr
-    Mapping(api, source.arn, "resize")
-    assert function.wait_for_records(1)[0]["body"] == "from before"

@@ -16,7 +16,7 @@ from squorum_tests.sqs.mapping import (
     members,
     rejected,
 )
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import create_queue
 
 NOT_FOUND = ("The resource you requested does not exist.", "ResourceNotFoundException")
 SETTINGS = {
@@ -147,7 +147,7 @@ def test_accounts_and_regions_have_their_own_mappings(node, api, connect, queue,
     for account, region in ((OTHER_ACCOUNTS[0], REGION), (None, "eu-west-1")):
         other = lambda_at(node.endpoint, access_keys.of_account(account), region)
         sqs = client.sqs(node.endpoint, account=account, region=region)
-        source = Queue(sqs, sqs.create_queue(QueueName=unique())["QueueUrl"])
+        source = create_queue(sqs, unique())
         theirs = Mapping(other, source.arn, function.name)
         prefix = f"arn:aws:lambda:{region}:{account or ACCOUNT}"
         assert theirs.created["FunctionArn"] == f"{prefix}:function:{function.name}"

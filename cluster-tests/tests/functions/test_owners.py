@@ -6,10 +6,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.commands import run_as_user
-from squorum_tests.nodes.node import Node
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.function import Function, write_configuration
 from squorum_tests.programs.resources import User
 from squorum_tests.sqs import client
@@ -25,30 +22,17 @@ from squorum_tests.sqs.mapping import (
 )
 from squorum_tests.sqs.policies import allow, deny, document, trust
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.waiting import wait_for
 
 EVERYTHING = allow(["lambda:*", "sqs:*"])
 OF_TEAM = {"StringEquals": {"aws:ResourceTag/team": "a"}}
 
 
 @pytest.fixture(scope="module")
-def shared_nodes(tmp_path_factory):
-    directory = tmp_path_factory.mktemp("owners")
+def shared_nodes(start_closed_for_module, tmp_path_factory):
     with Function("work") as work, Function("other") as other:
-        arguments = write_configuration(directory / "c.toml", [work, other])
-        node = Node(directory, arguments=(*arguments, "--immediate-recreate-and-purge"))
-        node.found_closed()
-        with started(node) as nodes:
-            yield nodes
-
-
-@pytest.fixture
-def sqs(node):
-    return client.of_service("sqs", node.endpoint, ROOT)
-
-
-@pytest.fixture
-def iam(node):
-    return client.of_service("iam", node.endpoint, ROOT)
+        arguments = write_configuration(tmp_path_factory.mktemp("owners") / "c.toml", [work, other])
+        yield [start_closed_for_module(*arguments, "--immediate-recreate-and-purge")]
 
 
 @pytest.fixture

@@ -7,10 +7,6 @@ import json
 
 import pytest
 
-from squorum_tests.nodes.cluster import started
-from squorum_tests.nodes.leaders import settled
-from squorum_tests.nodes.node import Node
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.function import Function, write_configuration
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, AccessKey, root_of
@@ -19,6 +15,7 @@ from squorum_tests.sqs.identities import new_user, set_policy
 from squorum_tests.sqs.mapping import Mapping, filters, lambda_at, rejected, rest_call
 from squorum_tests.sqs.policies import allow, document
 from squorum_tests.sqs.signatures import Signer
+from squorum_tests.waiting import wait_for
 
 CONSUME = ["sqs:ReceiveMessage", "sqs:DeleteMessage", "sqs:GetQueueAttributes"]
 MANAGE = allow("lambda:*EventSourceMapping*")
@@ -35,18 +32,9 @@ def functions():
 
 
 @pytest.fixture(scope="module")
-def shared_nodes(tmp_path_factory, functions):
-    directory = tmp_path_factory.mktemp("secured")
-    arguments = write_configuration(directory / "squorum.toml", functions)
-    node = Node(directory, arguments=(*arguments, "--audit-log", str(directory / "audit.json")))
-    node.found_closed()
-    with started(node) as nodes:
-        yield nodes
-
-
-@pytest.fixture
-def sqs(node):
-    return client.of_service("sqs", node.endpoint, ROOT)
+def shared_nodes(start_closed_for_module, tmp_path_factory, functions):
+    arguments = write_configuration(tmp_path_factory.mktemp("secured") / "c.toml", functions)
+    return [start_closed_for_module(*arguments, "--audit-log", "audit.json")]
 
 
 @pytest.fixture
@@ -199,7 +187,7 @@ def test_every_call_is_audited(node, api, user, queue):
         *("ListEventSourceMappings", "TagResource", "ListTags", "UntagResource"),
         *("GetFunction", "GetFunctionConfiguration", *["DeleteEventSourceMapping"] * 2),
     ]
-    found = settled(events, "events are missing from the audit log")
+    found = wait_for(events)
     assert [event["eventName"] for event in found] == expected
     assert [it["readOnly"] for it in found] == [it.startswith(("Get", "List")) for it in expected]
     created, *_, refused, deleted = found

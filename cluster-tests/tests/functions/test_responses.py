@@ -2,11 +2,11 @@
 
 import pytest
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.function import ERROR, SUCCESS, failures, receive_count
 from squorum_tests.programs.web_endpoint import HALF_A_RESPONSE, Raw, Response, large_response
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.mapping import PARTIAL_RESPONSES
+from squorum_tests.waiting import wait_for
 
 # The receive counts that a function sees if only its first call gets the response under test.
 OUTCOMES = {(1,): "success", (1, 1): "unavailable", (1, 2): "error"}
@@ -109,6 +109,7 @@ def test_a_streamed_result_that_is_cut_off_is_an_error(check):
     )
 
 
+@pytest.mark.core
 @pytest.mark.lambda_fact("13.7-8")
 def test_responses_of_a_web_service(check):
     check(
@@ -129,6 +130,7 @@ def test_sqsd_accepts_only_status_200(check):
     )
 
 
+@pytest.mark.core
 @pytest.mark.parametrize("kind", ["http", "invoke"])
 def test_broken_responses_are_function_errors(check, kind):
     check(kind, error=[Raw(), HALF_A_RESPONSE, Raw([b"not HTTP\r\n\r\n"]), large_response(7)])
@@ -181,6 +183,7 @@ def test_a_partial_response_is_ignored_unless_the_mapping_asks_for_it(check, sha
     wait_for(lambda: any(warning in node.log_path.read_text() for node in shared_nodes))
 
 
+@pytest.mark.core
 @pytest.mark.lambda_fact("2.7 9.4")
 @pytest.mark.parametrize(("extra", "repeated"), [([], "bd"), ([{"messageId": "unknown"}], "abcd")])
 def test_only_reported_messages_are_repeated(connect, queue, function, extra, repeated):

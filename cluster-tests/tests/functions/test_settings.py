@@ -8,16 +8,14 @@ from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.mapping import Mapping, lambda_at, rejected
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, create_queue
 
 URL = "http://127.0.0.1:8080/"
 TABLE = f'[functions.resize]\nurl = "{URL}"\n'
 
 
 def new_queue(node, name, account=None) -> Queue:
-    sqs = client.sqs(node.endpoint, account=account)
-    attributes = {"VisibilityTimeout": "900"}
-    return Queue(sqs, sqs.create_queue(QueueName=name, Attributes=attributes)["QueueUrl"])
+    return create_queue(client.sqs(node.endpoint, account=account), name, VisibilityTimeout=900)
 
 
 def deliver(node, name):
@@ -69,10 +67,9 @@ def test_a_function_can_be_limited_to_accounts(node_with):
     function.wait_for_records(1)
 
 
-def test_a_timeout_can_be_a_duration(make_node, tmp_path):
+def test_a_timeout_can_be_a_duration(serve, tmp_path):
     (file := tmp_path / "squorum.toml").write_text(TABLE + 'timeout = "1m30s"')
-    node = make_node(arguments=("--config", str(file)))
-    node.start()
+    node = serve("--config", str(file))
     function = lambda_at(node.endpoint).get_function_configuration(FunctionName="resize")
     assert function["Timeout"] == 90
 

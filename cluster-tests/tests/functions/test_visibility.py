@@ -4,13 +4,13 @@ import time
 
 import pytest
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.function import ERROR, THROTTLED, failures, receive_count
 from squorum_tests.programs.web_endpoint import HANG, Raw, Response
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.mapping import PARTIAL_RESPONSES
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.waiting import wait_for
 
 FAILURES = {
     "reported": lambda records: failures(*records),

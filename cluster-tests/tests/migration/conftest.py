@@ -7,10 +7,9 @@ from squorum_tests.sqs import client
 
 
 @pytest.fixture
-def start_node(make_node):
+def start_node(serve):
     def start() -> str:
-        node = make_node(arguments=("--shards", "2"))
-        node.start()
+        node = serve("--shards", "2")
         return node.endpoint
 
     return start

@@ -9,10 +9,8 @@ from collections import Counter
 import pytest
 
 from squorum_tests.faults.sqs_proxy import proxy
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.migration import (
     assert_in_order,
-    create,
     fill,
     find,
     finish,
@@ -22,7 +20,9 @@ from squorum_tests.programs.migration import (
 )
 from squorum_tests.size import size
 from squorum_tests.sqs import client
+from squorum_tests.sqs.queue import create_queue
 from squorum_tests.variants import long_variant
+from squorum_tests.waiting import wait_for
 
 UNAVAILABLE = (503, {"__type": "ServiceUnavailable"})
 
@@ -63,8 +63,8 @@ def test_a_kill_loses_nothing(source, redelivers_in_order, target, old, new):
     """If the visibility timeouts of several messages of a group expire together, moto skips all but
     the last one in its next response. The order that it returns is therefore already wrong."""
     count = size(200, 600)
-    fill(create(old, "jobs"), count)
-    fill(create(old, "orders.fifo"), count, groups=5)
+    fill(create_queue(old, "jobs"), count)
+    fill(create_queue(old, "orders.fifo"), count, groups=5)
     for action in ("DeleteMessageBatch", "ReceiveMessage") * size(1, 3):
         interrupt(source, target, action, signal.SIGKILL)
     assert migrate(source, target)["moved"] > 0
@@ -78,7 +78,7 @@ def test_a_kill_loses_nothing(source, redelivers_in_order, target, old, new):
 
 
 def test_a_kill_between_send_and_delete_does_not_duplicate_fifo_messages(source, target, old, new):
-    fill(create(old, "orders.fifo"), 40, groups=1)
+    fill(create_queue(old, "orders.fifo"), 40, groups=1)
     interrupt(source, target, "DeleteMessageBatch", signal.SIGKILL)
     assert find(new, "orders.fifo").counters()[0] == 30
     assert migrate(source, target)["moved"] == 20
@@ -86,7 +86,7 @@ def test_a_kill_between_send_and_delete_does_not_duplicate_fifo_messages(source,
 
 
 def test_a_signal_stops_cleanly_with_an_exact_account(source, target, old, new):
-    jobs = create(old, "jobs")
+    jobs = create_queue(old, "jobs")
     fill(jobs, 100)
     report = json.loads(interrupt(source, target, "ReceiveMessage", signal.SIGINT))
     (queue,) = report["queues"]
@@ -99,7 +99,7 @@ def test_a_signal_stops_cleanly_with_an_exact_account(source, target, old, new):
 
 
 def test_failed_entries_and_lost_responses_keep_the_order(source, target, old, new):
-    fill(create(old, "orders.fifo"), 60, groups=3)
+    fill(create_queue(old, "orders.fifo"), 60, groups=3)
     calls = itertools.count()
 
     def unreliable(action, parameters, forward):
@@ -118,7 +118,7 @@ def test_failed_entries_and_lost_responses_keep_the_order(source, target, old, n
 
 def test_an_occasional_crash_of_the_source_is_retried(source, target, old, new):
     """moto occasionally responds to a valid receive with the status 500 and no error code."""
-    fill(create(old, "jobs"), 30)
+    fill(create_queue(old, "jobs"), 30)
     receives = itertools.count()
 
     def crashing(action, parameters, forward):
@@ -132,8 +132,8 @@ def test_an_occasional_crash_of_the_source_is_retried(source, target, old, new):
 
 
 def test_a_rejected_message_stays_and_holds_back_only_its_group(source, target, old, new):
-    orders = create(old, "orders.fifo")
-    create(new, "orders.fifo", MaximumMessageSize="1024")
+    orders = create_queue(old, "orders.fifo")
+    create_queue(new, "orders.fifo", MaximumMessageSize="1024")
     orders.send("a1", "a", "1")
     large = orders.send("x" * 2000, "a", "2")["MessageId"]
     orders.send("a3", "a", "3")
@@ -145,7 +145,7 @@ def test_a_rejected_message_stays_and_holds_back_only_its_group(source, target, 
 
 
 def test_nothing_is_deleted_without_an_acknowledgement(source, target, old):
-    queues = {name: create(old, name) for name in ("denied", "corrupted", "working")}
+    queues = {name: create_queue(old, name) for name in ("denied", "corrupted", "working")}
     for queue in queues.values():
         fill(queue, 5)
 
@@ -172,7 +172,7 @@ def test_both_endpoints_can_be_killed(make_node):
     for node in nodes:
         node.start()
     old, new = (client.sqs(node.endpoint) for node in nodes)
-    jobs, orders = create(old, "jobs"), create(old, "orders.fifo")
+    jobs, orders = create_queue(old, "jobs"), create_queue(old, "orders.fifo")
     fill(jobs, count)
     fill(orders, count, groups=50)
     process = start(*(node.endpoint for node in nodes), "--visibility-timeout", "5")

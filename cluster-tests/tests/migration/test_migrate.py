@@ -7,7 +7,6 @@ import pytest
 from squorum_tests.faults.sqs_proxy import proxy
 from squorum_tests.programs.migration import (
     assert_in_order,
-    create,
     fill,
     find,
     finish,
@@ -17,6 +16,7 @@ from squorum_tests.programs.migration import (
 )
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
+from squorum_tests.sqs.queue import create_queue
 from squorum_tests.sqs.topic import sns_at
 from squorum_tests.variants import long_variant
 
@@ -37,10 +37,11 @@ def redrive(dead, count: int) -> str:
     return json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": count})
 
 
+@pytest.mark.core
 @both_sources
 def test_definitions_and_messages_arrive(source, target, old, new):
-    dead = create(old, "dead")
-    jobs = create(old, "jobs", VisibilityTimeout="77", RedrivePolicy=redrive(dead, 5))
+    dead = create_queue(old, "dead")
+    jobs = create_queue(old, "jobs", VisibilityTimeout="77", RedrivePolicy=redrive(dead, 5))
     old.tag_queue(QueueUrl=jobs.url, Tags={"team": "blue"})
     topic = sns_at(source).create_topic(Name="events")["TopicArn"]
     sns_at(source).subscribe(TopicArn=topic, Protocol="sqs", Endpoint=jobs.arn)
@@ -49,7 +50,7 @@ def test_definitions_and_messages_arrive(source, target, old, new):
     large = [letter * 200_000 for letter in "abcdefg"]
     for body in large:
         jobs.send(body)
-    orders = create(old, "orders.fifo")
+    orders = create_queue(old, "orders.fifo")
     fill(orders, 250, groups=7)
 
     report = migrate(source, target)
@@ -76,9 +77,9 @@ def test_definitions_and_messages_arrive(source, target, old, new):
 @both_sources
 def test_hidden_messages_are_waited_for_and_dead_letters_come_last(source, target, old, new):
     """The dead-letter queue is empty until the command itself receives from `jobs`."""
-    dead = create(old, "a-dead")
-    jobs = create(old, "jobs", RedrivePolicy=redrive(dead, 1))
-    slow = create(old, "slow", DelaySeconds="600")
+    dead = create_queue(old, "a-dead")
+    jobs = create_queue(old, "jobs", RedrivePolicy=redrive(dead, 1))
+    slow = create_queue(old, "slow", DelaySeconds="600")
     jobs.send("poison")
     jobs.receive_one(VisibilityTimeout=2)
     slow.send("held", DelaySeconds=1)
@@ -96,7 +97,7 @@ def test_hidden_messages_are_waited_for_and_dead_letters_come_last(source, targe
 
 def test_fifo_messages_with_the_same_deduplication_id_both_arrive(source, target, old, new):
     """At the source, the second would have been sent after the deduplication interval."""
-    orders = create(old, "orders.fifo")
+    orders = create_queue(old, "orders.fifo")
     fill(orders, 3, groups=1)
 
     def same_ids(_action, parameters, forward):
@@ -112,7 +113,7 @@ def test_fifo_messages_with_the_same_deduplication_id_both_arrive(source, target
 
 
 def test_counters_that_lag_do_not_end_the_quiet_period(source, target, old):
-    jobs, polls = create(old, "jobs"), []
+    jobs, polls = create_queue(old, "jobs"), []
 
     def late_message(action, parameters, forward):
         response = forward(parameters)
@@ -129,8 +130,12 @@ def test_counters_that_lag_do_not_end_the_quiet_period(source, target, old):
 
 
 def test_selection_and_dry_run(source, target, old, new):
-    dead = create(old, "dead")
-    queues = [dead, create(old, "jobs", RedrivePolicy=redrive(dead, 5)), create(old, "other")]
+    dead = create_queue(old, "dead")
+    queues = [
+        dead,
+        create_queue(old, "jobs", RedrivePolicy=redrive(dead, 5)),
+        create_queue(old, "other"),
+    ]
     for queue in queues:
         queue.send()
     report = migrate(source, target, "--dry-run")
@@ -159,7 +164,7 @@ def test_each_endpoint_has_its_own_credentials_and_region(make_node, tmp_path):
         node.found_closed()
         node.start()
     source, target = (node.endpoint for node in nodes)
-    create(client.make(source, None, ROOT, "eu-west-1"), "jobs").send("job")
+    create_queue(client.make(source, None, ROOT, "eu-west-1"), "jobs").send("job")
     file = {"AWS_SHARED_CREDENTIALS_FILE": str(access_keys.write(tmp_path / "keys", ROOT, other))}
     arguments = ("--from-profile", ROOT.id, "--from-region", "eu-west-1")
     assert "cannot read the target" in finish(start(source, target, *arguments, **file), 1)[1]
@@ -169,7 +174,7 @@ def test_each_endpoint_has_its_own_credentials_and_region(make_node, tmp_path):
 
 
 def test_the_same_cluster_is_refused_under_any_url(source, old):
-    jobs = create(old, "jobs")
+    jobs = create_queue(old, "jobs")
     jobs.send()
     with proxy(source, lambda _action, parameters, forward: forward(parameters)) as alias:
         for url in (source, alias):
@@ -179,7 +184,7 @@ def test_the_same_cluster_is_refused_under_any_url(source, old):
 
 
 def test_a_wrong_region_fails_and_another_region_of_the_same_cluster_works(source, old):
-    create(old, "jobs").send("moved")
+    create_queue(old, "jobs").send("moved")
     regions = ("--from-region", "eu-west-1", "--to-region", "us-east-1")
     assert not migrate(source, source, *regions, exit_code=1)["complete"]
     regions = ("--from-region", "us-east-1", "--to-region", "eu-west-1")

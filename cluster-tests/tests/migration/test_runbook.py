@@ -81,14 +81,12 @@ def test_the_commands_print_what_the_page_shows(source, target, tmp_path: Path):
     migration.assert_in_order(orders, 30, groups=2)
 
 
-def test_the_listed_permissions_are_sufficient(make_node, tmp_path: Path):
+def test_the_listed_permissions_are_sufficient(serve, tmp_path: Path):
     rows = [line.split("|") for line in (ROOT / PAGE).read_text().splitlines()]
     rows = [row for row in rows if len(row) == 5]
     endpoints, keys = [], []
     for column in (2, 3):
-        node = make_node()
-        node.found_closed()
-        node.start()
+        node = serve(closed=True)
         cells = [row[column] + (row[2] if "The same" in row[column] else "") for row in rows]
         actions = re.findall(r"`(s[nq]s:[\w*]+)`", " ".join(cells))
         iam = client.of_service("iam", node.endpoint, access_keys.ROOT)

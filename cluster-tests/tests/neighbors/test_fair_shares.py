@@ -6,9 +6,9 @@ import select
 
 import pytest
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.raw_http import RawConnection
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.flood import flood
 from squorum_tests.workloads.neighbors import HEALTH, MAPPINGS, Call, delivery
 
@@ -91,6 +91,7 @@ def test_held_webhooks_leave_room_for_another_account(start, web, ended):
     assert len(slow.requests) == share
 
 
+@pytest.mark.core
 def test_held_calls_leave_room_in_a_shared_function(start_shared):
     _, greedy, neighbor, shared, _ = start_shared(concurrency=10)
     backlog, own = greedy.mapped("shared", MAPPINGS, BatchSize=1), neighbor.mapped("shared")

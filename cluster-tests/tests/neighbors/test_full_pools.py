@@ -11,11 +11,11 @@ import time
 
 import pytest
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.function import SUCCESS
 from squorum_tests.sqs.mapping import Mapping, lambda_at
 from squorum_tests.sqs.signatures import Request
 from squorum_tests.sqs.topic import RAW
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.flood import flood
 from squorum_tests.workloads.neighbors import MAPPINGS, Trial, delivery, for_each
 

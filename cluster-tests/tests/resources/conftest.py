@@ -14,24 +14,24 @@ REGIONS = [f"eu-west-{number}" for number in range(1, 200)]
 UNUSED_REGIONS = iter(REGIONS)
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def web_server():
     with WebEndpoint() as endpoint:
         yield endpoint
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def web(web_server):
     return web_server.route("/hook")
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def function(web):
     """The flags that define the function of everything.toml."""
     return ("--function", f"resize={web.url}")
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def shared_nodes(tmp_path_factory, web, function):
     arguments = (*function, "--push-allow", web.url, "--allowed-regions", ",".join(REGIONS))
     node = Node(tmp_path_factory.mktemp("shared"), arguments=arguments)

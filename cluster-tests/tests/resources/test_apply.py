@@ -2,7 +2,6 @@
 
 import json
 import re
-import time
 
 import pytest
 
@@ -14,6 +13,7 @@ from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.topic import follow
 from squorum_tests.sqs.web_subscriber import with_masked_path
+from squorum_tests.waiting import wait_for
 
 
 def test_a_declared_subscription_may_send_to_its_queue(user):
@@ -44,9 +44,8 @@ def test_a_dry_run_shows_the_changes_and_makes_none(user):
     assert user.attributes("orders")["VisibilityTimeout"] == "60"
 
 
-def test_a_dry_run_does_not_trigger_automatic_creation(make_node, tmp_path):
-    node = make_node(arguments=("--auto-create-queues",))
-    node.start()
+def test_a_dry_run_does_not_trigger_automatic_creation(serve, tmp_path):
+    node = serve("--auto-create-queues")
     user = User(tmp_path, node.endpoint)
     assert {action for action, _, _ in user.apply(EXAMPLE, "--dry-run")} == {"create"}
     assert user.queue_names() == []
@@ -183,10 +182,7 @@ def test_an_unconfirmed_subscription_is_reported_and_requested_again(node, user,
     # Other settings do not prevent the request, and are applied after the confirmation.
     changed = file.replace("true", "false")
     assert user.apply(changed) == []
-    deadline = time.monotonic() + 60
-    while "subscription-unconfirmed" not in [it["code"] for it in node.status()["findings"]]:
-        assert time.monotonic() < deadline
-        time.sleep(0.1)
+    wait_for(lambda: "subscription-unconfirmed" in [it["code"] for it in node.status()["findings"]])
     assert follow(route.wait_for(3)[-1].json()["SubscribeURL"])[0] == 200
     assert user.apply(changed) == [("update", f"t -> {url}", ["raw"])]
     assert len(route.requests) == 3

@@ -166,19 +166,16 @@ def test_export_reads_each_schedule_if_the_list_has_no_expressions(tmp_path):
     assert result.stderr.count("was left out") == 2
 
 
-def test_a_missing_default_role_is_reported_before_anything_changes(make_node, tmp_path):
-    node = make_node()
-    node.found_closed()
-    node.start()
+def test_a_missing_default_role_is_reported_before_anything_changes(serve, tmp_path):
+    node = serve(closed=True)
     user = User(tmp_path, node.endpoint, access_keys.ROOT)
     assert "default role `scheduler` does not exist" in user.try_apply(SCHEDULES).stderr
     assert user.queue_names() == []
 
 
-def test_a_node_creates_the_schedules_when_it_starts(make_node, tmp_path):
+def test_a_node_creates_the_schedules_when_it_starts(serve, tmp_path):
     (tmp_path / "declared.toml").write_text(SCHEDULES + (ROLE if access_keys.is_secured else ""))
-    node = make_node(arguments=("--resources", str(tmp_path / "declared.toml")))
-    node.start()
+    node = serve("--resources", str(tmp_path / "declared.toml"))
     user = User(tmp_path, node.endpoint)
     assert user.apply(SCHEDULES, "--check") == []
     assert receive(user, "jobs") == "{}"

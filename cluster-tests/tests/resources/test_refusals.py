@@ -80,10 +80,9 @@ def test_a_mapping_honors_the_list_of_failures_by_default(user):
     assert mapping["FunctionResponseTypes"] == ["ReportBatchItemFailures"]
 
 
-def test_dead_letters_are_kept_longer_and_an_old_pairing_is_only_reported(make_node, tmp_path):
+def test_dead_letters_are_kept_longer_and_an_old_pairing_is_only_reported(serve, tmp_path):
     (file := tmp_path / "declared.toml").write_text(PAIR)
-    node = make_node(arguments=("--resources", str(file)))
-    node.start()
+    node = serve("--resources", str(file))
     user = User(tmp_path, node.endpoint)
     assert user.attributes("dead")["MessageRetentionPeriod"] == "1209600"
     short = "message-retention-period = '4d'\n"

@@ -6,9 +6,13 @@ import shlex
 import subprocess
 import tomllib
 
+import pytest
+
 from squorum_tests.nodes.node import binary
 from squorum_tests.programs.documents import blocks, commands
 from squorum_tests.programs.resources import EXAMPLE, PAGE, User
+
+pytestmark = pytest.mark.core
 
 
 def test_the_commands_print_what_the_page_shows(make_node, tmp_path):

@@ -85,10 +85,9 @@ def test_mistakes_are_reported_before_any_change(user):
         assert message in user.try_apply(text, "--dry-run").stderr
 
 
-def test_without_authentication_a_role_does_not_block_the_queues(make_node, tmp_path):
+def test_without_authentication_a_role_does_not_block_the_queues(serve, tmp_path):
     (tmp_path / "roles.toml").write_text(f"{WORKER}\n[queues.orders]")
-    node = make_node(arguments=("--resources", str(tmp_path / "roles.toml")))
-    node.start()
+    node = serve("--resources", str(tmp_path / "roles.toml"))
     assert User(tmp_path, node.endpoint).queue_names() == ["orders"]
     assert "role worker: Authentication is not set up" in wait_for_findings(
         node, "resources-failed"

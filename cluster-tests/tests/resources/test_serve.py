@@ -1,19 +1,18 @@
 """`squorum serve --resources`."""
 
 import json
-import time
 
 import pytest
 
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import on_loopback
 from squorum_tests.nodes.commands import run_as_user
-from squorum_tests.nodes.released import FIRST_RELEASE
 from squorum_tests.programs.resources import EVERYTHING, EXAMPLE, User, wait_for_findings
 from squorum_tests.programs.web_endpoint import WebEndpoint
 from squorum_tests.sqs import access_keys
 from squorum_tests.sqs.topic import follow
 from squorum_tests.sqs.web_subscriber import with_masked_path
+from squorum_tests.waiting import wait_for
 
 
 @pytest.fixture
@@ -52,13 +51,11 @@ def test_a_node_is_not_ready_until_the_last_queue_exists(make_node, tmp_path, fi
     assert len(User(tmp_path, node.endpoint).queue_names()) == 100
 
 
-def test_the_files_account_can_publish_and_only_changes_are_audited(make_node, tmp_path, file):
+def test_the_files_account_can_publish_and_only_changes_are_audited(serve, tmp_path, file):
     account, audit = access_keys.OTHER_ACCOUNTS[0], tmp_path / "audit.log"
     file.write_text(f"account = '{account}'\nregion = 'eu-west-1'\n{EXAMPLE}")
     (tmp_path / "squorum.toml").write_text(f"resources = '{file}'\naudit-log = '{audit}'")
-    node = make_node(arguments=("--config", str(tmp_path / "squorum.toml")))
-    node.found_closed()
-    node.start()
+    node = serve("--config", str(tmp_path / "squorum.toml"), closed=True)
     user = User(tmp_path, node.endpoint, access_keys.root_of(account), "eu-west-1")
     assert user.publish_and_receive("events", "orders") == ["hello"]
     assert node.stop() == 0
@@ -67,9 +64,8 @@ def test_the_files_account_can_publish_and_only_changes_are_audited(make_node, t
     assert own == ["CreateQueue", "CreateQueue", "CreateTopic", "Subscribe"]
 
 
-def test_a_restart_changes_nothing_and_findings_follow_the_cluster(make_node, tmp_path, file):
-    node = make_node(arguments=("--resources", str(file), "--immediate-recreate-and-purge"))
-    node.start()
+def test_a_restart_changes_nothing_and_findings_follow_the_cluster(serve, tmp_path, file):
+    node = serve("--resources", str(file), "--immediate-recreate-and-purge")
     user = User(tmp_path, node.endpoint)
     user.apply("[queues.orders]\nvisibility-timeout = 5")
     node.stop()
@@ -88,19 +84,18 @@ def test_a_restart_changes_nothing_and_findings_follow_the_cluster(make_node, tm
     assert user.queue_names() == ["orders", "orders-dead"]
 
 
-def test_a_rejected_resource_does_not_block_the_others(make_node, tmp_path, file, web):
+def test_a_rejected_resource_does_not_block_the_others(serve, tmp_path, file, web):
     url = web.url.replace("//", "//ana:hunter2@")
     subscription = f"[[topics.a.subscriptions]]\nurl = '{url}'\n"
     file.write_text(subscription + EXAMPLE)
-    node = make_node(arguments=("--resources", str(file)))
-    node.start()
+    node = serve("--resources", str(file))
     text = wait_for_findings(node, "resources-failed")
     assert "subscription a -> http://ana:****@" in text
     assert "hunter2" not in text + node.log_path.read_text()
     assert User(tmp_path, node.endpoint).publish_and_receive("events", "orders") == ["hello"]
 
 
-def test_a_restart_asks_an_endpoint_that_was_down_to_confirm(make_node, file):
+def test_a_restart_asks_an_endpoint_that_was_down_to_confirm(serve, file):
     with WebEndpoint() as server:
         route = server.route("/hook")
         server.stop()
@@ -109,15 +104,11 @@ def test_a_restart_asks_an_endpoint_that_was_down_to_confirm(make_node, file):
         file.write_text(
             f"[[topics.t.subscriptions]]\nurl = '{route.url}'\ndelivery-policy = {policy}"
         )
-        node = make_node(arguments=("--resources", str(file), "--push-allow", server.url))
-        node.start()
+        node = serve("--resources", str(file), "--push-allow", server.url)
         node.wait_for_log("could not deliver messages")
         name = f"t -> {with_masked_path(route.url)}"
         assert name in wait_for_findings(node, "resources-unconfirmed")
-        deadline = time.monotonic() + 60
-        while node.status()["health"] != "degraded":
-            assert time.monotonic() < deadline
-            time.sleep(0.1)
+        wait_for(lambda: node.status()["health"] == "degraded")
 
         node.stop()
         server.start()
@@ -125,24 +116,6 @@ def test_a_restart_asks_an_endpoint_that_was_down_to_confirm(make_node, file):
         assert follow(route.wait_for(1)[0].json()["SubscribeURL"])[0] == 200
         wait_for_findings(node)
         assert node.status()["health"] == "healthy"
-
-
-def test_resources_wait_for_their_feature_level(make_node, tmp_path, file, function):
-    file.write_text(EXAMPLE + "[[mappings]]\nqueue = 'orders-dead'\nfunction = 'resize'")
-    node = make_node(program=FIRST_RELEASE.binary())
-    node.start()
-    node.stop()
-    node.program, node.arguments = None, ("--resources", str(file), *function)
-    node.start()
-    user = User(tmp_path, node.endpoint)
-    assert user.queue_names() == ["orders", "orders-dead"]
-    waiting = wait_for_findings(node, "resources-waiting")
-    assert "topic events; subscription events -> orders; mapping orders-dead -> resize" in waiting
-    admin = f"http://{node.place.host}:{node.admin_port}"
-    finished = run_as_user(tmp_path, "upgrade", "finish", "--admin", admin)
-    assert finished.returncode == 0, finished.stderr
-    wait_for_findings(node)
-    assert user.publish_and_receive("events", "orders") == ["hello"]
 
 
 def test_a_mistake_stops_the_node_before_it_writes_anything(make_node, tmp_path, file):

@@ -11,7 +11,7 @@ from squorum_tests.programs.lambda_runtimes import function_run, python
 from squorum_tests.sqs import access_keys, client, encryption
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, create_queue
 
 ACTIONS = [
     "sqs:GetQueueUrl",
@@ -22,17 +22,10 @@ ACTIONS = [
 ]
 
 
-def create_queue(sqs) -> Queue:
-    created = sqs.create_queue(QueueName="jobs", Attributes={"VisibilityTimeout": "1"})
-    return Queue(sqs, created["QueueUrl"])
-
-
-def test_requests_are_signed_and_need_only_the_documented_actions(make_node, host):
-    node = make_node()
-    node.found_closed()
-    node.start()
+def test_requests_are_signed_and_need_only_the_documented_actions(serve, host):
+    node = serve(closed=True)
     iam, sqs = (client.of_service(it, node.endpoint, access_keys.ROOT) for it in ("iam", "sqs"))
-    source = create_queue(sqs)
+    source = create_queue(sqs, "jobs", VisibilityTimeout=1)
     source.send("raise")
     command = function_run("jobs", python(), "--timeout", "900")
 
@@ -50,7 +43,7 @@ def test_processing_continues_while_each_node_is_down_in_turn(host, tmp_path):
     cluster = on_loopback(tmp_path / "cluster")
     try:
         cluster.start()
-        create_queue(client.sqs_of_users(cluster.endpoints[0]))
+        create_queue(client.sqs_of_users(cluster.endpoints[0]), "jobs", VisibilityTimeout=1)
         flags = ("--endpoint-url", ",".join(cluster.endpoints), "--timeout", "3")
         runner = host(function_run("jobs", python(), *flags), cluster.endpoints[0])
         runner.wait_until(lambda: "starting the function" in runner.log)
@@ -68,7 +61,7 @@ def test_processing_continues_while_each_node_is_down_in_turn(host, tmp_path):
 
 
 def test_the_command_survives_an_outage_of_every_node(own_node, host):
-    source = create_queue(client.sqs_of_users(own_node.endpoint))
+    source = create_queue(client.sqs_of_users(own_node.endpoint), "jobs", VisibilityTimeout=1)
     runner = host(function_run("jobs", python()), own_node.endpoint)
     runner.wait_until(lambda: "starting the function" in runner.log)
     own_node.kill()
@@ -80,7 +73,7 @@ def test_the_command_survives_an_outage_of_every_node(own_node, host):
 
 @pytest.mark.long("waits for the timeout of a long poll")
 def test_a_node_that_hangs_is_abandoned(cluster, host):
-    source = create_queue(client.sqs_of_users(cluster.endpoints[1]))
+    source = create_queue(client.sqs_of_users(cluster.endpoints[1]), "jobs", VisibilityTimeout=1)
     flags = ("--endpoint-url", ",".join(cluster.endpoints), "--timeout", "3")
     runner = host(function_run("jobs", python(), *flags), cluster.endpoints[0])
     runner.wait_until(lambda: "starting the function" in runner.log)
@@ -99,12 +92,10 @@ def test_the_command_exits_if_no_node_answers_at_startup(host):
 
 
 @pytest.mark.long("credentials are checked every ten seconds")
-def test_expiring_credentials_are_renewed(make_node, host, tmp_path):
-    node = make_node()
-    node.found_closed()
-    node.start()
+def test_expiring_credentials_are_renewed(serve, host, tmp_path):
+    node = serve(closed=True)
     iam, sqs = (client.of_service(it, node.endpoint, access_keys.ROOT) for it in ("iam", "sqs"))
-    source = create_queue(sqs)
+    source = create_queue(sqs, "jobs", VisibilityTimeout=1)
     old, new = (new_user(iam, name, allow(ACTIONS)) for name in ("old", "new"))
 
     def provide(key) -> None:

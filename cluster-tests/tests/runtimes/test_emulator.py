@@ -11,7 +11,7 @@ from squorum_tests.programs.function import receive_count
 from squorum_tests.programs.lambda_runtimes import emulator, python, scripted
 from squorum_tests.sqs import client
 from squorum_tests.sqs.mapping import PARTIAL_RESPONSES, Mapping, lambda_at
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import create_queue
 
 pytestmark = [pytest.mark.long("downloads the emulator"), pytest.mark.timeout(900)]
 
@@ -40,7 +40,7 @@ ERRORS = {
 
 
 @pytest.fixture
-def connect(make_node, host, tmp_path):
+def connect(serve, host, tmp_path):
     """Starts the emulator with a runtime, and returns it with a queue that is mapped to it."""
 
     def connect(runtime: list[str], node_timeout=30, emulator_timeout=3, **settings):
@@ -50,13 +50,12 @@ def connect(make_node, host, tmp_path):
         url = f"http://127.0.0.1:{port}/2015-03-31/functions/function/invocations"
         configuration = tmp_path / "squorum.toml"
         configuration.write_text(f'[functions.resize]\nurl = "{url}"\ntimeout = {node_timeout}\n')
-        node = make_node(arguments=("--config", str(configuration)))
-        node.start()
+        node = serve("--config", str(configuration))
         command = [emulator(), *flags, *runtime]
         function = host(command, node.endpoint, AWS_LAMBDA_FUNCTION_TIMEOUT=str(emulator_timeout))
         function.wait_until(lambda: is_listening(port))
         sqs = client.sqs(node.endpoint)
-        source = Queue(sqs, sqs.create_queue(QueueName="photos")["QueueUrl"])
+        source = create_queue(sqs, "photos")
         Mapping(lambda_at(node.endpoint), source.arn, "resize", **settings)
         source.set(VisibilityTimeout=1)
         return function, source

@@ -5,13 +5,13 @@ import time
 
 import pytest
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.function import SUCCESS, Function, receive_count, write_configuration
 from squorum_tests.programs.web_endpoint import Raw
 from squorum_tests.sqs.mapping import Mapping, lambda_at
 from squorum_tests.sqs.queue import queue_on
 from squorum_tests.sqs.topic import Topic, sns_at
 from squorum_tests.sqs.web_subscriber import dead_letter, redrive_to, retries, subscribe
+from squorum_tests.waiting import wait_for
 
 PATH = "/2015-03-31/functions/function/invocations"
 # A node that has freed the slot makes its next call within this time, unless the machine is busy.

@@ -44,8 +44,7 @@ def test_an_extension_without_events_lets_the_runtime_receive_sigterm(run, queue
     source.send()
     runner = run(source, command=WITH_EXTENSION)
     runner.wait_until(lambda: runner.calls and source.counters() == (0, 0, 0))
-    runner.process.terminate()
-    assert runner.exit_code() == 0
+    assert runner.terminate() == 0
     assert f"SIGTERM in {runner.calls[0]['pid']}\n" in runner.log
     assert events(runner) == []
     assert "Traceback" not in runner.log
@@ -56,8 +55,7 @@ def test_a_runtime_that_ignores_sigterm_is_killed(run, queue):
     source.send()
     runner = run(source, command=WITH_EXTENSION, IGNORE_SIGTERM="1")
     runner.wait_until(lambda: runner.calls and source.counters() == (0, 0, 0))
-    runner.process.terminate()
-    assert runner.exit_code() == 0
+    assert runner.terminate() == 0
     assert not is_alive(runner.calls[0]["pid"])
 
 

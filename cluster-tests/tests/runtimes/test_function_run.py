@@ -22,6 +22,7 @@ def drain(runner, queue, records: int) -> None:
     runner.wait_until(lambda: len(runner.records) >= records and queue.counters() == EMPTY)
 
 
+@pytest.mark.core
 def test_the_handler_receives_an_event_and_a_context(run, queue):
     source = queue()
     attributes = {
@@ -67,6 +68,7 @@ def test_powertools_keeps_a_fifo_group_in_order(run, fifo):
     assert processed == ["processed first", "processed raise", "processed last"]
 
 
+@pytest.mark.core
 @pytest.mark.parametrize(
     ("body", "logged"),
     [
@@ -108,8 +110,7 @@ def test_a_result_without_a_valid_list(run, queue, response, flags, outcome):
     source.send()
     runner = run(source, *flags, command=scripted("response", response))
     assert runner.wait_for_invocations(1)[0]["outcome"] == outcome
-    runner.process.terminate()
-    assert runner.exit_code() == 0
+    assert runner.terminate() == 0
     assert sum(source.counters()) == ("failed" in outcome)
 
 
@@ -237,8 +238,7 @@ def test_a_filter_causes_no_dead_letters_and_returns_the_rest_at_exit(run, queue
     runner.wait_until(lambda: "until the command exits" in runner.log or not sum(source.counters()))
     source.send("mine")
     runner.wait_for_invocations(1)
-    runner.process.terminate()
-    assert runner.exit_code() == 0
+    assert runner.terminate() == 0
     kept = source.receive_one()
     assert (kept["Body"], kept["Attributes"]["ApproximateReceiveCount"]) == ("other", "2")
 
@@ -289,8 +289,7 @@ def test_a_second_signal_aborts_the_invocation_and_returns_its_message(run, queu
     runner.wait_until(lambda: runner.calls)
     runner.process.terminate()
     runner.wait_until(lambda: "finishing the running invocations" in runner.log)
-    runner.process.terminate()
-    assert runner.exit_code() == 0
+    assert runner.terminate() == 0
     assert not is_alive(runner.calls[0]["pid"])
     assert source.receive_one()["Body"] == "hang"
 

@@ -29,5 +29,4 @@ def test_a_handler_fails_once_and_then_succeeds(run, queue, runtime):
     runner.wait_until(lambda: "the handler failed" in runner.log)
     assert b"\r" not in runner.output
     assert "restarting the runtime" not in runner.log
-    runner.process.terminate()
-    assert runner.exit_code() == 0
+    assert runner.terminate() == 0

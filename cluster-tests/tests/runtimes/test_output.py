@@ -15,8 +15,7 @@ def test_a_traceback_is_readable_and_appears_once(run, queue):
     runner = run(source)
     runner.wait_until(lambda: "invocation failed" in runner.log or b"\r" in runner.output)
     assert b"\r" not in runner.output
-    runner.process.terminate()
-    assert runner.exit_code() == 0
+    assert runner.terminate() == 0
     assert runner.log.splitlines().count("Traceback (most recent call last):") == 1
     assert runner.log.count('raise ValueError("the handler failed")') == 1
 

@@ -110,8 +110,7 @@ def test_two_commands_filter_the_same_topic_independently(subscribe, topic):
     topic.publish(body := json.dumps({"kind": "order"}))
     for runner, expected in ((by_attribute, "attribute"), (by_body, body)):
         runner.wait_for_invocations(1)
-        runner.process.terminate()
-        assert runner.exit_code() == 0
+        assert runner.terminate() == 0
         assert messages(runner) == [expected]
         assert "WARN" not in runner.log
 
@@ -122,8 +121,7 @@ def test_the_next_run_continues_with_the_unprocessed_notifications(subscribe, to
     assert name.startswith("squorum-run-")
     topic.publish("always raise")
     assert runner.wait_for_invocations(1)[0]["outcome"] == "WARN invocation failed"
-    runner.process.terminate()
-    assert runner.exit_code() == 0
+    assert runner.terminate() == 0
     assert re.search(rf"WARN kept .* kept=1 .*{name}", runner.log)
     assert topic.subscriptions() == []
     kept = Queue(sqs, sqs.get_queue_url(QueueName=name)["QueueUrl"])
@@ -139,8 +137,7 @@ def test_copies_of_a_command_have_their_own_queues_and_remove_them(subscribe, to
     runners = [subscribe(topic.name) for _ in range(2)]
     names = queue_names(topic)
     for runner in runners:
-        runner.process.terminate()
-        assert runner.exit_code() == 0
+        assert runner.terminate() == 0
     assert (topic.subscriptions(), [exists(sqs, it) for it in names]) == ([], [False, False])
     # The names of the deleted queues are not available yet.
     subscribe(topic.name)
@@ -200,10 +197,8 @@ def test_a_failed_start_leaves_nothing_behind(own_node, host, flags, command, me
     assert (topic.subscriptions(), exists(sqs, "squorum-run-")) == ([], False)
 
 
-def test_a_user_needs_only_the_documented_actions(make_node, host):
-    node = make_node()
-    node.found_closed()
-    node.start()
+def test_a_user_needs_only_the_documented_actions(serve, host):
+    node = serve(closed=True)
     iam, sns, sqs = (
         client.of_service(it, node.endpoint, access_keys.ROOT) for it in ("iam", "sns", "sqs")
     )
@@ -215,8 +210,7 @@ def test_a_user_needs_only_the_documented_actions(make_node, host):
     runner.wait_until(lambda: STARTED in runner.log)
     topic.publish()
     runner.wait_for_invocations(1)
-    runner.process.terminate()
-    assert runner.exit_code() == 0
+    assert runner.terminate() == 0
     assert (topic.subscriptions(), exists(sqs, "squorum-run-")) == ([], False)
 
 

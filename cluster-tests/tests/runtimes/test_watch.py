@@ -158,8 +158,7 @@ def test_a_signal_ends_the_wait_for_a_change_and_keeps_the_message(watch, queue,
     app.write_text("def handler(")
     source.send("waiting")
     runner.wait_until(lambda: "waiting for a change" in runner.log)
-    runner.process.terminate()
-    assert runner.exit_code() == 0
+    assert runner.terminate() == 0
     assert source.receive_one(wait=20)["Body"] == "waiting"
 
 

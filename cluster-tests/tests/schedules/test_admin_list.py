@@ -3,10 +3,10 @@
 from urllib.parse import parse_qsl
 
 from squorum_tests.nodes.shell import Shell
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.controls import get
 from squorum_tests.sqs.schedule import FUTURE, fill
 from squorum_tests.sqs.topic import queue_arn
+from squorum_tests.waiting import wait_for
 
 PAST = "at(2020-01-01T00:00:00)"
 

@@ -8,12 +8,12 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from squorum_tests.nodes.cluster import NODES, Cluster
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.reports.figures import Figures
 from squorum_tests.reports.runs import percentile
 from squorum_tests.size import seed
 from squorum_tests.sqs.queue import Queue, queue_on
 from squorum_tests.sqs.schedule import Group, assert_no_run, at, scheduler_at
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.schedules import Arrivals, call_all, creation, deletion
 
 pytestmark = [
@@ -60,12 +60,10 @@ def lateness_of(figures: Figures, arrivals: Arrivals, due: dict[str, int]) -> li
 
 
 def leader_of(cluster: Cluster, shard: str) -> int:
-    def find() -> str | None:
-        return next(
-            it["leader"] for it in cluster.nodes[0].status()["groups"] if it["name"] == shard
-        )
+    def leaders() -> dict[str, str | None]:
+        return {it["name"]: it["leader"] for it in cluster.nodes[0].status()["groups"]}
 
-    return cluster.index_of(settled(find, f"{shard} has no leader"))
+    return cluster.index_of(wait_for(lambda: leaders()[shard]))
 
 
 def interrupt(cluster: Cluster, index: int, seconds: float) -> None:
@@ -113,7 +111,7 @@ def test_runs_happen_exactly_once_through_kills(start_cluster, figures):
 
 def balanced_cluster(start_cluster) -> tuple[Cluster, Queue]:
     cluster = start_cluster(NODES, shards=NODES)
-    settled(lambda: cluster.is_balanced() or None, "the leaders are not balanced")
+    wait_for(lambda: cluster.is_balanced())
     return cluster, queue_on(cluster.nodes[0], "jobs")
 
 

@@ -2,11 +2,11 @@
 
 import time
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.client import ACCOUNT, REGION
 from squorum_tests.sqs.controls import get
 from squorum_tests.sqs.schedule import at, attributes_of, fill, take_one, unblock, utc
 from squorum_tests.sqs.topic import queue_arn
+from squorum_tests.waiting import wait_for
 
 RUNS = "squorum_schedule_runs"
 MISSING = queue_arn("missing")

@@ -5,10 +5,8 @@ from functools import partial
 
 import pytest
 
-from squorum_tests.nodes.cluster import Cluster, started
-from squorum_tests.nodes.node import Node
+from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.securing import root_keys, secure
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
 from squorum_tests.sqs.client import ACCOUNT
@@ -32,6 +30,7 @@ from squorum_tests.sqs.schedule import (
     unblock,
 )
 from squorum_tests.sqs.topic import RAW, queue_arn
+from squorum_tests.waiting import wait_for
 
 DENIED = "AccessDeniedException"
 UNTRUSTED = "must allow AWS EventBridge Scheduler to assume the role"
@@ -39,26 +38,13 @@ SEND = allow("sqs:SendMessage")
 
 
 @pytest.fixture(scope="module")
-def shared_nodes(tmp_path_factory):
-    node = Node(tmp_path_factory.mktemp("roles"), arguments=("--shards", "2"))
-    node.found_closed()
-    with started(node) as nodes:
-        yield nodes
+def shared_nodes(start_closed_for_module):
+    return [start_closed_for_module("--shards", "2")]
 
 
 @pytest.fixture(scope="module")
 def iam(shared_nodes):
     return client.of_service("iam", shared_nodes[0].endpoint, ROOT)
-
-
-@pytest.fixture
-def sqs(node):
-    return client.of_service("sqs", node.endpoint, ROOT)
-
-
-@pytest.fixture
-def sns(node):
-    return client.of_service("sns", node.endpoint, ROOT)
 
 
 @pytest.fixture

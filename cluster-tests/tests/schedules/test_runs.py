@@ -8,8 +8,7 @@ from datetime import datetime, timedelta, timezone
 import pytest
 
 from squorum_tests.nodes.cluster import NODES, on_loopback, started
-from squorum_tests.programs.background import wait_for
-from squorum_tests.sqs.queue import Queue, md5
+from squorum_tests.sqs.queue import Queue, create_queue, md5
 from squorum_tests.sqs.schedule import (
     FUTURE,
     PUBLISH,
@@ -28,6 +27,7 @@ from squorum_tests.sqs.schedule import (
 )
 from squorum_tests.sqs.topic import RAW, queue_arn, typed
 from squorum_tests.sqs.web_subscriber import is_signed
+from squorum_tests.waiting import wait_for
 
 CONTEXT = ("schedule-arn", "scheduled-time", "execution-id", "attempt-number", "unknown")
 
@@ -44,6 +44,7 @@ def bodies(queue: Queue, count: int) -> list[str]:
     return sorted(it["Body"] for it in take(queue, count))
 
 
+@pytest.mark.core
 def test_no_expression_runs_early(group, queue):
     """Each expression names the same second."""
 
@@ -67,6 +68,7 @@ def test_no_expression_runs_early(group, queue):
     assert min(int(it["Attributes"]["SentTimestamp"]) for it in messages) >= due * 1000
 
 
+@pytest.mark.core
 def test_the_body_is_the_input(group, queue):
     jobs, inputs = queue(), ['grüße ✓ <&> "quoted"\nsecond line', "x" * 256_000]
     for number, text in enumerate(inputs):
@@ -178,7 +180,7 @@ def test_a_target_can_be_created_after_its_schedule(group, sqs, unique):
     def prepare(due: int) -> Queue:
         name = unique()
         group.create(name, queue_arn(name), at(due), Input="reminder")
-        return Queue(sqs, sqs.create_queue(QueueName=name)["QueueUrl"])
+        return create_queue(sqs, name)
 
     assert take_one(in_time(prepare)[1])["Body"] == "reminder"
 
@@ -212,6 +214,7 @@ def test_every_node_sees_a_change_at_once(shared_nodes, unique):
     assert [it.names(NamePrefix=name) for it in groups] == [[]] * NODES
 
 
+@pytest.mark.core
 def test_a_retried_creation_does_not_run_twice(group, queue):
     jobs, expression = queue(), at(time.time() - 60)
 

@@ -6,7 +6,6 @@ import time
 from squorum_tests.faults.wall_clock import WallClock
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.exposure import DiskCopy
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.controls import get
 from squorum_tests.sqs.queue import queue_on
 from squorum_tests.sqs.schedule import (
@@ -18,6 +17,7 @@ from squorum_tests.sqs.schedule import (
     take,
     take_one,
 )
+from squorum_tests.waiting import wait_for
 
 
 def master_key(node) -> None:

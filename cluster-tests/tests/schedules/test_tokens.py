@@ -4,9 +4,9 @@ import time
 
 import pytest
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.schedule import FUTURE, Group, assert_no_run, at, fails, take_one
 from squorum_tests.sqs.topic import queue_arn, queue_at
+from squorum_tests.waiting import wait_for
 
 QUEUE = queue_arn("jobs")
 

@@ -2,10 +2,8 @@
 
 import pytest
 
-from squorum_tests.nodes.cluster import started
-from squorum_tests.nodes.node import Node
-from squorum_tests.sqs import access_keys, client
-from squorum_tests.sqs.access_keys import ROOT, AccessKey
+from squorum_tests.sqs import access_keys
+from squorum_tests.sqs.access_keys import AccessKey
 from squorum_tests.sqs.identities import new_user
 
 
@@ -16,11 +14,8 @@ def whatever_the_option_says(monkeypatch):
 
 
 @pytest.fixture(scope="session")
-def shared_nodes(tmp_path_factory):
-    node = Node(tmp_path_factory.mktemp("closed"))
-    node.found_closed()
-    with started(node) as nodes:
-        yield nodes
+def shared_nodes(closed_node):
+    return [closed_node]
 
 
 @pytest.fixture
@@ -41,22 +36,6 @@ def open_cluster(make_cluster):
         node.use_cluster_secret()
     cluster.start()
     return cluster
-
-
-@pytest.fixture
-def sqs(node):
-    """The root's."""
-    return client.of_service("sqs", node.endpoint, ROOT)
-
-
-@pytest.fixture
-def sns(node):
-    return client.of_service("sns", node.endpoint, ROOT)
-
-
-@pytest.fixture
-def iam(node):
-    return client.of_service("iam", node.endpoint, ROOT)
 
 
 @pytest.fixture

@@ -6,7 +6,6 @@ import json
 import os
 import re
 import signal
-import time
 from dataclasses import replace
 from pathlib import Path
 
@@ -18,11 +17,11 @@ from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, AccessKey, root_
 from squorum_tests.sqs.every_action import calls, json_call
 from squorum_tests.sqs.identities import new_user, session_of
 from squorum_tests.sqs.policies import allow, trust
-from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.queue import Queue, code_of, create_queue
 from squorum_tests.sqs.signatures import Request, Signer
 from squorum_tests.sqs.topic import Topic, queue_arn
+from squorum_tests.waiting import wait_for
 
-DEADLINE_SECONDS = 10.0
 MARKER = "no-line-has-this"
 
 
@@ -32,31 +31,24 @@ def log(tmp_path):
 
 
 @pytest.fixture
-def audited(make_node, log):
-    node = make_node(arguments=("--audit-log", str(log)))
-    node.found_closed()
-    node.start()
-    return node
+def audited(serve, log):
+    return serve("--audit-log", str(log), closed=True)
 
 
 def wait_for_events(log: Path, *names: str) -> list[dict]:
     """Lines are written soon after the answer. Those that come must be these, in this order."""
-    deadline = time.monotonic() + DEADLINE_SECONDS
-    while True:
-        lines = log.read_text().splitlines() if log.exists() else []
-        if len(lines) >= len(names):
-            break
-        assert time.monotonic() < deadline, f"{len(lines)} of {len(names)} lines"
-        time.sleep(0.02)
+    wait_for(lambda: log.exists() and log.read_text().count("\n") >= len(names))
+    lines = log.read_text().splitlines()
     events = [json.loads(line) for line in lines]
     assert [event["eventName"] for event in events] == list(names)
     return events
 
 
+@pytest.mark.core
 def test_every_change_and_every_refusal_is_a_line(audited, log):
     sqs = client.of_service("sqs", audited.endpoint, ROOT)
     iam = client.of_service("iam", audited.endpoint, ROOT)
-    queue = Queue(sqs, sqs.create_queue(QueueName="orders")["QueueUrl"])
+    queue = create_queue(sqs, "orders")
     queue.set(DelaySeconds=1)
     sqs.tag_queue(QueueUrl=queue.url, Tags={"team": "a"})
     text = {"StringValue": MARKER, "DataType": "String"}
@@ -102,10 +94,7 @@ def test_every_action_of_sqs_but_those_on_messages(audited, log):
         getattr(sqs, xform_name(action))(**parameters)
     on_messages = re.compile("(Send|Receive|Delete|Change)Message")
     expected = {action for action in asked if not on_messages.match(action)}
-    deadline = time.monotonic() + DEADLINE_SECONDS
-    while "DeleteQueue" not in log.read_text():
-        assert time.monotonic() < deadline
-        time.sleep(0.02)
+    wait_for(lambda: "DeleteQueue" in log.read_text())
     assert {json.loads(line)["eventName"] for line in log.read_text().splitlines()} == expected
 
 
@@ -119,10 +108,7 @@ def test_the_admin_port_has_lines_too(audited, log):
     step = {**json_body, "body": b'{"step": "new-root-key", "account": "000000000000"}'}
     request = Request("POST", host, "/access", **step).having(**audited.owner_headers())
     assert request.send().status == 200
-    deadline = time.monotonic() + DEADLINE_SECONDS
-    while len(log.read_text().splitlines()) < 3:
-        assert time.monotonic() < deadline, log.read_text()
-        time.sleep(0.02)
+    wait_for(lambda: len(log.read_text().splitlines()) >= 3)
 
 
 def test_the_admin_port_says_who_looked_and_what_failed(audited, log):
@@ -152,11 +138,9 @@ def test_hanging_up_hides_no_change(make_cluster, log):
     request = Request("GET", f"{node.place.host}:{node.port}", query=query)
     request = Signer(ROOT, service="iam").sign(request)
     iam = client.of_service("iam", cluster.nodes[1].endpoint, ROOT, attempts=10)
-    deadline = time.monotonic() + DEADLINE_SECONDS
     with contextlib.closing(http.client.HTTPConnection(request.host)) as connection:
         connection.request("GET", request.target, headers=request.headers)
-        while not iam.list_users()["Users"]:
-            assert time.monotonic() < deadline
+        wait_for(lambda: iam.list_users()["Users"])
     wait_for_events(log, "CreateUser")
 
 
@@ -166,10 +150,7 @@ def test_a_renamed_log_begins_anew_at_a_hang_up_signal(audited, log):
     wait_for_events(log, "CreateQueue")
     old = log.rename(log.with_suffix(".1"))
     os.kill(audited.pid, signal.SIGHUP)
-    deadline = time.monotonic() + DEADLINE_SECONDS
-    while not log.exists():
-        assert time.monotonic() < deadline
-        time.sleep(0.02)
+    wait_for(lambda: log.exists())
     url = sqs.create_queue(QueueName="after")["QueueUrl"]
     sqs.delete_queue(QueueUrl=url)
     wait_for_events(log, "CreateQueue", "DeleteQueue")

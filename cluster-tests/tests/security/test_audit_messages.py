@@ -6,9 +6,9 @@ import pytest
 
 from squorum_tests.nodes.cluster import Cluster, peers_on_loopback
 from squorum_tests.nodes.shell import Shell
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.sqs.selected import Browser, dead_letter_all
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import make
 
 SECRET = "no-line-has-this"

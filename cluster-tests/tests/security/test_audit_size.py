@@ -7,9 +7,6 @@ from urllib.parse import quote
 import pytest
 from botocore.serialize import create_serializer
 
-from squorum_tests.nodes.cluster import started
-from squorum_tests.nodes.node import Node
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
 from squorum_tests.sqs.declared import IAM_VALUES, admin_routes, declared_actions
@@ -18,6 +15,7 @@ from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow, document
 from squorum_tests.sqs.signatures import Request, Signer
 from squorum_tests.sqs.topic import Topic
+from squorum_tests.waiting import wait_for
 
 LINE_BYTES_MAX = 4096
 # JSON needs two bytes for a quotation mark, and the log needs six for a line separator.
@@ -33,12 +31,8 @@ LARGE_IAM_VALUES = IAM_VALUES | {
 
 
 @pytest.fixture(scope="module")
-def shared_nodes(tmp_path_factory):
-    directory = tmp_path_factory.mktemp("audit-size")
-    node = Node(directory, arguments=("--audit-log", str(directory / "audit.json")))
-    node.found_closed()
-    with started(node) as nodes:
-        yield nodes
+def shared_nodes(start_closed_for_module):
+    return [start_closed_for_module("--audit-log", "audit.json")]
 
 
 @pytest.fixture

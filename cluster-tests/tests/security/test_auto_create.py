@@ -5,12 +5,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.waiting import wait_for
 
 MISSING = "AWS.SimpleQueueService.NonExistentQueue"
 
@@ -20,9 +20,8 @@ def names(sqs) -> list[str]:
 
 
 @pytest.mark.parametrize("protocol", client.PROTOCOLS)
-def test_first_use_creates_the_queue(make_node, protocol):
-    node = make_node(arguments=("--auto-create-queues",))
-    node.start()
+def test_first_use_creates_the_queue(serve, protocol):
+    node = serve("--auto-create-queues")
     sqs = client.sqs(node.endpoint, protocol=protocol)
     jobs = Queue(sqs, f"{node.endpoint}/queue/jobs")
     with ThreadPoolExecutor(8) as pool:
@@ -41,12 +40,10 @@ def test_first_use_creates_the_queue(make_node, protocol):
     assert names(client.sqs(node.endpoint, account=OTHER_ACCOUNTS[0])) == []
 
 
-def test_permissions_quotas_and_the_audit_log_apply(make_node, tmp_path):
+def test_permissions_quotas_and_the_audit_log_apply(serve, tmp_path):
     log = tmp_path / "audit.json"
     limits = ("--max-queues-per-account", "2", "--audit-log", str(log))
-    node = make_node(arguments=("--auto-create-queues", *limits))
-    node.found_closed()
-    node.start()
+    node = serve("--auto-create-queues", *limits, closed=True)
     iam = client.of_service("iam", node.endpoint, ROOT)
 
     def send(key, name: str) -> str | None:

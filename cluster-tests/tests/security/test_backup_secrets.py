@@ -8,12 +8,12 @@ from squorum_tests.backup.contents import connect
 from squorum_tests.backup.repository import Repository
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.commands import run_as_user
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.node import Node
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.signatures import Request, Signer
+from squorum_tests.waiting import wait_for
 
 REMEDIES = ("--master-key-file", "squorum:BackupSecrets")
 
@@ -65,7 +65,7 @@ def test_without_a_master_key_a_backup_needs_the_permission(start_node, tmp_path
     key = new_user(iam, "job", allow(["squorum:Backup", "squorum:Get*", "iam:Get*", "sns:Get*"]))
     error = backups_with(key, tmp_path / "refused").fail("create", node=node)
     assert all(it in error for it in REMEDIES)
-    place = settled(lambda: begin(node), "no backup began")
+    place = wait_for(lambda: begin(node))
     for path in ("/backup/chunks", "/backup/chunk"):
         assert [call(node, it, path, **place).status for it in (key, ROOT)] == [403, 200]
 
@@ -93,7 +93,7 @@ def test_a_snapshot_from_before_the_master_key_stays_hidden(start_cluster, tmp_p
     assert add_user(first, "early", "--backup").returncode == 1
 
     assert last.stop() == 0
-    place = settled(lambda: begin(first), "no backup began")
+    place = wait_for(lambda: begin(first))
     keys.use_master_keys(last, "one")
     last.start()
     keys.wait_until_sealed(first, "one")

@@ -2,6 +2,7 @@
 
 import itertools
 import time
+from functools import partial
 
 import pytest
 
@@ -12,15 +13,15 @@ from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ANY, ROOT, AccessKey
 from squorum_tests.sqs.identities import new_user, set_policy
 from squorum_tests.sqs.policies import allow, deny, document
-from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.queue import Queue, code_of, create_queue
 from squorum_tests.sqs.signatures import Request
+from squorum_tests.waiting import wait_for
 
 # The promise: a node judges by nothing that is older.
 STALE_SECONDS_MAX = 1.0
 # The same while the cluster is open.
 OPEN_STALE_SECONDS_MAX = 10.0
 UNAVAILABLE = "ServiceUnavailable"
-DEADLINE_SECONDS = 30.0
 FAULTS = {
     "cut off": (Cluster.isolate, lambda cluster, _: cluster.heal()),
     "deaf": (Cluster.deafen, lambda cluster, _: cluster.heal()),
@@ -59,9 +60,7 @@ def test_a_node_that_is_behind_lets_nobody_in(closed_cluster, change):
         assert lists(cluster, index, key) in (refusal, UNAVAILABLE), f"{fault}: node {index}"
         if fault != "hung":
             end(cluster, index)
-        deadline = time.monotonic() + DEADLINE_SECONDS
-        while (code := lists(cluster, index, key)) == UNAVAILABLE:
-            assert time.monotonic() < deadline
+        code = wait_for(partial(lists, cluster, index, key), until=lambda it: it != UNAVAILABLE)
         assert code == refusal
         cluster.wait_until_well()
 
@@ -69,7 +68,7 @@ def test_a_node_that_is_behind_lets_nobody_in(closed_cluster, change):
 def test_a_node_that_is_behind_obeys_no_old_queue_policy(closed_cluster):
     cluster = closed_cluster
     sqs = client.of_service("sqs", cluster.nodes[0].endpoint, ROOT, attempts=10)
-    queue = Queue(sqs, sqs.create_queue(QueueName="jobs")["QueueUrl"])
+    queue = create_queue(sqs, "jobs")
     behind = Queue(client.of_service("sqs", cluster.nodes[2].endpoint, ROOT), queue.url)
     behind.send()
     cluster.pause(2)

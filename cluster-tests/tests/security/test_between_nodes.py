@@ -19,7 +19,8 @@ from squorum_tests.nodes.load import loading
 from squorum_tests.nodes.peer_port import answers_plainly
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, create_queue
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.scenarios import NAME, one_name
 
 DEADLINE_SECONDS = 60.0
@@ -58,10 +59,7 @@ def test_plain_connections_end_once_nobody_needs_them(cluster, tmp_path):
     assert "--cluster-tls-directory is required" in node.log_tail()
     keys.use_cluster_certificate(node, tmp_path / "foreign", "node2")
     node.spawn()
-    deadline = time.monotonic() + DEADLINE_SECONDS
-    while f"a TLS connection to {after}" not in str(cluster.nodes[0].status()["findings"]):
-        assert time.monotonic() < deadline
-        time.sleep(0.1)
+    wait_for(lambda: f"a TLS connection to {after}" in str(cluster.nodes[0].status()["findings"]))
     cluster.kill(2)
     node.environment["SQUORUM_CLUSTER_TLS_DIRECTORY"] = directory
     cluster.start_node(2)
@@ -105,7 +103,7 @@ def send_marked(cluster: Cluster, marker: str, file: Path) -> bytes:
     """Sends and receives the marker. Answers what the nodes said to each other meanwhile."""
     with wire.recorded(cluster.nodes[0].place, CLUSTER_PORT, file):
         sqs = client.sqs(cluster.nodes[0].endpoint)
-        queue = Queue(sqs, sqs.create_queue(QueueName="jobs")["QueueUrl"])
+        queue = create_queue(sqs, "jobs")
         attribute = {"DataType": "String", "StringValue": marker}
         for _ in range(20):
             queue.send(marker, MessageAttributes={"a": attribute})
@@ -196,7 +194,7 @@ def test_the_authority_is_replaced_node_by_node(cluster, tmp_path):
                 shutil.copy(new / name / file, used / name / file)
             cluster.start_node(index)
     sqs = client.sqs_of_users(cluster.nodes[0].endpoint)
-    queue = Queue(sqs, sqs.create_queue(QueueName="jobs")["QueueUrl"])
+    queue = create_queue(sqs, "jobs")
     queue.send("after")
     assert queue.receive_one()["Body"] == "after"
 
@@ -245,7 +243,7 @@ def restart_under_load(cluster: Cluster, scheme: str) -> None:
     """One node after the other, beside a client with its own retries."""
     with one_name(cluster) as endpoint:
         sqs = client.sqs_of_users(endpoint.replace("http", scheme, 1))
-        queue = Queue(sqs, sqs.create_queue(QueueName=f"jobs-{scheme}")["QueueUrl"])
+        queue = create_queue(sqs, f"jobs-{scheme}")
         sent, over = [], threading.Event()
 
         def send() -> None:
@@ -266,13 +264,9 @@ def restart_under_load(cluster: Cluster, scheme: str) -> None:
         assert set(queue.all_bodies()) == set(sent)
 
 
-def test_keys_and_certificates_change_under_load(
-    make_cluster, released_program, tmp_path, monkeypatch
-):
-    """From the first release on. Clients that trust the authority do not notice."""
+def test_keys_and_certificates_change_under_load(cluster, tmp_path, monkeypatch):
+    """The cluster starts without encryption. Clients that trust the authority do not notice."""
     directory = tmp_path / "tls"
-    cluster = make_cluster(program=released_program)
-    cluster.start()
     make_certificates(cluster, directory)
     for index, node in enumerate(cluster.nodes):
         keys.use_master_keys(node, "one")
@@ -282,11 +276,8 @@ def test_keys_and_certificates_change_under_load(
             "SQUORUM_CLUSTER_TLS_DIRECTORY": str(directory / f"node{index}"),
             "SQUORUM_REQUIRE_TLS": "false",
         }
-        node.program = None
     restart_under_load(cluster, "http")
     cluster.wait_until_well()
-    finished = cluster.command(0, "upgrade", "finish")
-    assert finished.returncode == 0, finished.stderr
     keys.wait_until_sealed(cluster.nodes[0], "one")
     keys.wait_until_plain_connections_end(cluster)
     with loading("pipeline", cluster.nodes, ca=directory / "ca.pem", rate=200):

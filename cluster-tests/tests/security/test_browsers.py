@@ -3,12 +3,12 @@
 import pytest
 
 from squorum_tests.nodes.cluster import Cluster, peers_on_loopback
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.every_action import get_call, json_call
 from squorum_tests.sqs.signatures import Request, Signer
 from squorum_tests.sqs.topic import Topic, envelope_in, queue_at, sns_at
+from squorum_tests.waiting import wait_for
 
 # An image or a link, a form, and a form in a sandboxed frame.
 FOREIGN = ({"sec_fetch_site": "cross-site"}, {"origin": "https://evil.example"}, {"origin": "null"})
@@ -60,7 +60,7 @@ def test_dns_rebinding_reads_no_messages(own_node):
 def test_a_starting_node_checks_the_host_too(make_node):
     node = make_node(arguments=peers_on_loopback(3)[0])
     node.spawn()
-    settled(lambda: node.admin_get("/status")[0] == 200 or None, "the node gave no status")
+    wait_for(lambda: node.admin_get("/status")[0] == 200)
     assert node.admin_get("/status", Host="evil.example")[0] == 403
 
 
@@ -80,9 +80,8 @@ def test_links_in_messages_work_from_anywhere(own_node):
     assert topic.subscriptions() == []
 
 
-def test_allowed_hosts_apply_to_every_unverified_request(make_node):
-    node = make_node(arguments=("--allowed-hosts", "node1,*.example.test"))
-    node.start()
+def test_allowed_hosts_apply_to_every_unverified_request(serve):
+    node = serve("--allowed-hosts", "node1,*.example.test")
     host, admin = hosts(node)
     for request in (get_call(host, "ListQueues", {}), Request("GET", admin, "/status")):
         for headers, status in (

@@ -6,7 +6,6 @@ import pytest
 
 from squorum_tests.nodes.cluster import Cluster, peers_on_loopback
 from squorum_tests.nodes.commands import run_as_user
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.node import Node, free_port
 from squorum_tests.nodes.securing import root_keys, secure
 from squorum_tests.sqs import access_keys, client
@@ -15,6 +14,7 @@ from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.every_action import get_call
 from squorum_tests.sqs.queue import code_of
 from squorum_tests.sqs.signatures import Request
+from squorum_tests.waiting import wait_for
 
 DEADLINE_SECONDS = 30.0
 ALLOW = "SQUORUM_ALLOW_UNAUTHENTICATED"
@@ -50,6 +50,7 @@ def failure(node: Node) -> str:
     return node.log_tail(1)
 
 
+@pytest.mark.core
 def test_root_credentials_stop_an_open_node_until_it_is_secured(own_node):
     client.sqs(own_node.endpoint).create_queue(QueueName="jobs")
     client.sqs(own_node.endpoint, account=OTHER_ACCOUNTS[0]).create_queue(QueueName="jobs")
@@ -62,7 +63,7 @@ def test_root_credentials_stop_an_open_node_until_it_is_secured(own_node):
     assert {lists(own_node, key) for key in (ANY, ROOT)} == {"ServiceUnavailable"}
     for path in ("/status", "/metrics", "/queues", f"/queues/{ACCOUNT}/jobs/messages"):
         assert admin_status(own_node, path) == 503, path
-    assert "`squorum secure`" in own_node.admin_get("/health/ready")[1]
+    assert "`squorum secure`" in own_node.readiness()
     assert admin_status(own_node, "/health/live") == 200
     cluster = Cluster([own_node])
     for owner in ((), ("--data-dir", str(own_node.data_dir))):
@@ -132,6 +133,7 @@ def test_a_misspelled_variable_stops_the_node(make_node, name):
     assert not node.data_dir.exists()
 
 
+@pytest.mark.core
 def test_a_new_node_that_could_not_serve_creates_nothing(make_node):
     node = make_node(arguments=("--listen", f"0.0.0.0:{free_port()}"))
     error = failure(node)
@@ -180,7 +182,7 @@ def test_a_starting_node_shows_its_state_only_to_its_owner(make_node):
     node.environment |= PROXIED
     node.spawn()
     node.proves_ownership = True
-    settled(lambda: node.admin_get("/status")[0] == 200 or None, "the owner got no status")
+    wait_for(lambda: node.admin_get("/status")[0] == 200)
     assert [admin_status(node, path) for path in ("/status", "/metrics")] == [503, 503]
 
 
@@ -201,13 +203,11 @@ def test_an_open_cluster_replicates_until_it_is_secured(make_node):
         assert [lists(node, key) for key in (ANY, root)] == ["InvalidClientTokenId", None]
 
 
-def test_restoring_an_open_backup_does_not_open_the_node(own_node, make_node, tmp_path):
+def test_restoring_an_open_backup_does_not_open_the_node(own_node, serve, tmp_path):
     client.sqs(own_node.endpoint).create_queue(QueueName="jobs")
     location = str(tmp_path / "backups")
     assert Cluster([own_node]).command(0, "backup", "create", location).returncode == 0
-    target = make_node()
-    target.found_closed()
-    target.start()
+    target = serve(closed=True)
     restore = ("backup", "restore", location, "--disable-authentication", "--yes")
     admin = f"http://{target.place.host}:{target.admin_port}"
     done = run_as_user(tmp_path, *restore, SQUORUM_ADMIN=admin, **ROOT.environment)

@@ -18,7 +18,6 @@ from squorum_tests.nodes.node import CLUSTER_SECRET, Node
 from squorum_tests.nodes.peer_port import (
     OTHER_SECRET,
     answers_plainly,
-    eventually,
     findings,
     peer_address,
     refusal,
@@ -29,9 +28,15 @@ from squorum_tests.nodes.peer_port import (
 from squorum_tests.nodes.securing import run_secure, secure
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import create_queue
+from squorum_tests.waiting import wait_for
 
 SECRET_FILE = "SQUORUM_CLUSTER_SECRET_FILE"
+
+
+def is_ready_without_plaintext(*nodes: Node) -> bool:
+    assert not answers_plainly(nodes[0])
+    return all(node.is_ready() for node in nodes)
 
 
 def with_seeds(node: Node) -> None:
@@ -90,17 +95,15 @@ def test_a_new_cluster_never_accepts_plaintext_and_hides_its_traffic(make_cluste
     first, marker = cluster.nodes[0], secrets.token_hex(32)
     with wire.recorded(first.place, CLUSTER_PORT, tmp_path / "record"):
         first.spawn()
-        eventually(lambda: "waiting for seed" in first.admin_get("/health/ready")[1])
+        wait_for(lambda: "waiting for seed" in first.readiness())
         assert not answers_plainly(first)
         for node in cluster.nodes[1:]:
             node.spawn()
-        while not all(node.is_ready() for node in cluster.nodes):
-            assert not answers_plainly(first)
-            time.sleep(0.02)
+        wait_for(lambda: is_ready_without_plaintext(*cluster.nodes), interval=0.02)
         iam, sqs = (client.of_service(it, first.endpoint, ROOT) for it in ("iam", "sqs"))
         iam.create_user(UserName="ana")
         created = iam.create_access_key(UserName="ana")["AccessKey"]
-        Queue(sqs, sqs.create_queue(QueueName="jobs")["QueueUrl"]).send(marker * 1000)
+        create_queue(sqs, "jobs").send(marker * 1000)
     record = (tmp_path / "record").read_bytes()
     assert len(record) > 1000 * len(marker)
     for secret in (marker, ROOT.secret, created["SecretAccessKey"], created["AccessKeyId"]):
@@ -118,7 +121,7 @@ def test_only_a_node_with_the_secret_can_ask_to_join(start_node, make_node):
         if secret:
             node.use_cluster_secret(secret)
         node.spawn()
-        eventually(lambda it=reason: it in node.admin_get("/health/ready")[1])
+        wait_for(lambda it=reason: it in node.readiness())
         assert "--cluster-secret-file" in node.wait_for_log(reason)[0]
         member.wait_for_log("rejected a connection to the peer port")
         assert member.status()["waiting"] == []
@@ -145,9 +148,7 @@ def test_a_secured_node_needs_a_secret_only_while_it_has_seeds(start_node):
     assert "`squorum cluster-secret FILE`" in message
     node.use_cluster_secret()
     node.spawn()
-    while not node.is_ready():
-        assert not answers_plainly(node)
-        time.sleep(0.01)
+    wait_for(lambda: is_ready_without_plaintext(node), interval=0.01)
     node.wait_for_log("TLS is now required")
     assert node.stop() == 0
 
@@ -190,7 +191,7 @@ def test_a_wrong_secret_never_falls_back_to_plaintext(start_cluster):
     wrong.spawn()
     for node, other in ((right, wrong), (wrong, right)):
         node.wait_for_log("has a different cluster secret")
-        eventually(lambda it=node: "peer-tls-failed" in findings(it))
+        wait_for(lambda it=node: "peer-tls-failed" in findings(it))
         assert f"a TLS connection to {peer_address(other)}" in findings(node)
         assert Cluster([node]).command(0, "status").returncode != 0
     # The corrected file takes effect without a restart.
@@ -204,7 +205,7 @@ def test_a_member_with_a_wrong_secret_says_why_it_is_not_ready(start_cluster):
     assert node.stop() == 0
     node.use_cluster_secret(OTHER_SECRET)
     node.spawn()
-    eventually(lambda: "a different cluster secret" in node.admin_get("/health/ready")[1])
+    wait_for(lambda: "a different cluster secret" in node.readiness())
 
 
 @pytest.mark.long("restarts three nodes under load")

@@ -64,15 +64,14 @@ class Commands:
 
 
 @pytest.fixture
-def commands(make_node, tmp_path):
+def commands(serve, tmp_path):
     """For a node that was founded closed."""
     keys = tmp_path / "root-credentials"
     keys.touch(0o600)
     keys.write_text(
         f"[default]\naws_access_key_id = {ROOT[0]}\naws_secret_access_key = {ROOT[1]}\n"
     )
-    node = make_node(arguments=("--root-credentials-file", str(keys)))
-    node.start()
+    node = serve("--root-credentials-file", str(keys))
     home = tmp_path / "home"
     home.mkdir()
     return Commands(node, home)
@@ -146,13 +145,13 @@ def test_explanations_are_what_clients_are_told(commands):
     told = refusal(ana.send_message, QueueUrl=url, MessageBody="denied")
     local = ("--set", "aws:SourceIp=127.0.0.1")
     denied = explained("--user ana", "sqs:SendMessage", *local, code=1)
-    assert (denied["verdict"], denied["refusal"]) == ("denied", told)
+    assert (denied["decision"], denied["denial_message"]) == ("denied", told)
     assert (denied["decision"], denied["denial_message"]) == ("denied", told)
     assert denied["decided_by"]["sid"] == "Here"
     without = explained("--user ana", "SendMessage", code=0)
     assert without["missing_keys"] == ["aws:sourceip"]
 
-    assert explained("--user bob", "ReceiveMessage", code=1)["verdict"] == "not-allowed"
+    assert explained("--user bob", "ReceiveMessage", code=1)["decision"] == "not-allowed"
     assert explained("--anonymous", "ReceiveMessage", code=1)["principal"] == "anonymous"
     explained(f"--access-key {ROOT[0]}", "ReceiveMessage", code=0)
     unknown = ("--user", "eve", "--action", "SendMessage", "--queue", "orders")

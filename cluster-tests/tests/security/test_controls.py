@@ -2,7 +2,6 @@
 
 import json
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.sqs.controls import (
     control_tags,
@@ -17,6 +16,7 @@ from squorum_tests.sqs.selected import Browser, outcomes_in
 from squorum_tests.sqs.signatures import Request, Signer
 from squorum_tests.sqs.topic import RAW
 from squorum_tests.sqs.web_subscriber import redrive_to
+from squorum_tests.waiting import wait_for
 
 TAGGING = allow(["sqs:CreateQueue", "sqs:TagQueue", "sqs:UntagQueue"])
 

@@ -29,6 +29,7 @@ def sealed_node(make_node):
     return node
 
 
+@pytest.mark.core
 def test_nothing_of_a_message_is_readable_on_any_disk(make_cluster):
     cluster = make_cluster()
     cluster.start()
@@ -53,6 +54,7 @@ def test_nothing_of_a_message_is_readable_on_any_disk(make_cluster):
         assert keys.files_with(node.data_dir, after.encode()) == []
 
 
+@pytest.mark.core
 def test_secrets_of_users_are_sealed_too(make_node):
     node = make_node()
     node.found_closed()
@@ -120,7 +122,7 @@ def test_a_wrong_master_key_never_seals(sealed_node):
     time.sleep(3)
     shown = keys.keys(sealed_node)
     assert shown["master_key"].startswith("one/")
-    assert [node["can_open"] for node in shown["nodes"]] == [False]
+    assert [node["can_decrypt"] for node in shown["nodes"]] == [False]
     assert code_of(queue.send) == "ServiceUnavailable"
     keys.use_master_keys(sealed_node, "one")
     sealed_node.process.send_signal(signal.SIGHUP)

@@ -2,7 +2,6 @@
 
 import json
 import re
-import time
 
 import pytest
 
@@ -11,6 +10,7 @@ from squorum_tests.nodes.node import Node
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ANY, AccessKey
 from squorum_tests.sqs.signatures import Request, Signer
+from squorum_tests.waiting import wait_for
 
 # SQS accepts these in a message.
 IN_MESSAGE = "a\nFORGED\r\x7f\x9b\u061c\u200f\u2028\u202e\u2066"
@@ -83,10 +83,8 @@ def test_an_error_of_the_server_is_escaped(prepared):
 
 
 def test_logs_and_metrics_show_no_controls(prepared):
-    audit, deadline = prepared.directory / "audit.log", time.monotonic() + 30
-    while r'"queueName":"a\nFORGED' not in audit.read_text():
-        assert time.monotonic() < deadline
-        time.sleep(0.05)
+    audit = prepared.directory / "audit.log"
+    wait_for(lambda: r'"queueName":"a\nFORGED' in audit.read_text())
     for path in (audit, prepared.log_path):
         assert_safe(path.read_bytes().decode())
     events = [json.loads(line) for line in audit.read_text().split("\n")[:-1]]

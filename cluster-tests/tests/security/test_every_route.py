@@ -29,9 +29,11 @@ from squorum_tests.sqs.every_action import (
 )
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow, deny
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import create_queue
 from squorum_tests.sqs.raw_http import Answer
 from squorum_tests.sqs.signatures import Request, Signer
+
+pytestmark = pytest.mark.core
 
 SESSION_SECONDS = 900
 AGO = datetime.timedelta(seconds=SESSION_SECONDS + 100)
@@ -293,7 +295,7 @@ def test_metrics_by_name_and_password(closed):
 def target(closed, unique):
     """A queue that no message may reach."""
     sqs = client.of_service("sqs", closed.node.endpoint, ROOT)
-    queue = Queue(sqs, sqs.create_queue(QueueName=unique())["QueueUrl"])
+    queue = create_queue(sqs, unique())
     yield queue
     assert queue.counters() == (0, 0, 0)
 
@@ -366,7 +368,7 @@ def test_the_queue_that_is_judged_is_the_one_that_is_used(closed, target, unique
     """SeaweedFS CVE-2026-54917: the path named one, the parameters the other."""
     iam = client.of_service("iam", closed.node.endpoint, ROOT)
     sqs = target.sqs
-    own = Queue(sqs, sqs.create_queue(QueueName=unique())["QueueUrl"])
+    own = create_queue(sqs, unique())
     arn = own.attributes("QueueArn")["QueueArn"]
     signer = Signer(new_user(iam, unique(), allow("sqs:*", arn)))
     for build in (json_call, form_call):

@@ -17,10 +17,10 @@ import pytest
 from squorum_tests.machines import network
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import ADMIN_PORT, CLUSTER_PORT, PORT
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.node import Node, Place
 from squorum_tests.size import LONG, seed
 from squorum_tests.sqs import access_keys
+from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(3600)
 
@@ -70,7 +70,7 @@ class Machine(Node):
             log = self.log_path.read_text()
             return log if has_exited else next((it for it in (READY, REFUSING) if it in log), None)
 
-        return settled(found, "the node neither served, refused nor exited")
+        return wait_for(found, "the node to serve, refuse or exit", until=lambda it: it is not None)
 
 
 def variables(case: Case, node: Node, certificates: Path) -> dict[str, str]:

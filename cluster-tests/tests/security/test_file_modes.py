@@ -11,7 +11,6 @@ import pytest
 from squorum_tests.backup.repository import Directory, Repository
 from squorum_tests.nodes.commands import environment_of_user, run_as_user
 from squorum_tests.nodes.node import binary
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.chaos import Chaos
 from squorum_tests.programs.lambda_runtimes import Host, function_run
 from squorum_tests.programs.web_endpoint import WebEndpoint
@@ -19,6 +18,7 @@ from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.topic import Topic, sns_at
 from squorum_tests.sqs.web_subscriber import subscribe
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import make
 
 UMASK = 0o002
@@ -108,7 +108,7 @@ def addresses_of(node) -> dict[str, str]:
     }
 
 
-def test_a_file_that_receives_a_secret_becomes_private(make_node, tmp_path):
+def test_a_file_that_receives_a_secret_becomes_private(serve, tmp_path):
     def run(command: str, name: str, mode: str = "a") -> Path:
         with (tmp_path / name).open(mode) as file:
             done = run_as_user(tmp_path, *command.split(), stdout=file, **environment)
@@ -116,8 +116,7 @@ def test_a_file_that_receives_a_secret_becomes_private(make_node, tmp_path):
         return tmp_path / name
 
     with WebEndpoint() as web:
-        node = make_node(arguments=("--push-allow", web.url))
-        node.start()
+        node = serve("--push-allow", web.url)
         environment = addresses_of(node)
         assert mode_of(run("export", "without-secrets")) == 0o666 & ~UMASK
         subscribe(Topic(sns_at(node.endpoint), "t"), web.route("/secret").url)

@@ -12,9 +12,9 @@ import pytest
 
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.commands import run_as_user
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import ROOT
+from squorum_tests.waiting import wait_for
 
 DEADLINE_SECONDS = 60
 NEW_KEY = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
@@ -208,10 +208,8 @@ def test_config_check_reads_the_named_files(tmp_path, settings, error):
     assert error in checked.stderr
 
 
-def test_an_existing_cluster_starts_without_its_root_credentials_file(make_node):
-    node = make_node()
-    node.found_closed()
-    node.start()
+def test_an_existing_cluster_starts_without_its_root_credentials_file(serve):
+    node = serve(closed=True)
     assert node.stop() == 0
     os.remove(node.environment["SQUORUM_ROOT_CREDENTIALS_FILE"])
     node.start()

@@ -6,7 +6,6 @@ import pytest
 
 from squorum_tests.nodes.node import free_port
 from squorum_tests.nodes.shell import Shell
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS
 from squorum_tests.sqs.mapping import Mapping, lambda_at
@@ -14,15 +13,15 @@ from squorum_tests.sqs.policies import allow, deny, document
 from squorum_tests.sqs.queue import code_of, queue_on
 from squorum_tests.sqs.schedule import FUTURE, SEND_MESSAGE, Group, scheduler_at
 from squorum_tests.sqs.topic import RAW, Topic, sns_at
+from squorum_tests.waiting import wait_for
 
 LISTS = ("denied_subscriptions", "denied_schedules", "denied_mappings")
 
 
 @pytest.fixture
-def owner(make_node, tmp_path, monkeypatch) -> Shell:
+def owner(serve, tmp_path, monkeypatch) -> Shell:
     monkeypatch.setattr(access_keys, "is_secured", False)
-    node = make_node(arguments=("--function", f"f=http://127.0.0.1:{free_port()}/"))
-    node.start()
+    node = serve("--function", f"f=http://127.0.0.1:{free_port()}/")
     return Shell(tmp_path, node, {"SQUORUM_DATA_DIR": str(node.data_dir)})
 
 

@@ -9,10 +9,7 @@ import json
 import pytest
 from botocore.exceptions import ClientError
 
-from squorum_tests.nodes.commands import run_as_user
-from squorum_tests.nodes.released import RELEASES
 from squorum_tests.sqs import client
-from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.policies import allow, deny, document, trust
 
@@ -178,32 +175,6 @@ def test_managed_policies(iam, unique, name, allowed, denied):
     assert granted == allowed.split()
     version = iam.get_policy(PolicyArn=MANAGED + name)["Policy"]["DefaultVersionId"]
     assert iam.get_policy_version(PolicyArn=MANAGED + name, VersionId=version)["PolicyVersion"]
-
-
-def test_new_managed_policies_wait_for_the_end_of_an_upgrade(make_node, tmp_path):
-    """Version 0.2.0 cannot authorize a principal whose record names a policy that it lacks."""
-    (release,) = (release for release in RELEASES if release.feature_level == 4)
-    node = make_node(program=release.binary())
-    node.found_closed()
-    node.start()
-    iam = client.of_service("iam", node.endpoint, ROOT, attempts=3)
-    iam.create_user(UserName="ana")
-    assert node.stop() == 0
-    node.program = None
-    node.start()
-
-    arn = MANAGED + "ReadOnlyAccess"
-    for code, message in (
-        error_of(iam.attach_user_policy, UserName="ana", PolicyArn=arn),
-        error_of(iam.put_user_permissions_boundary, UserName="ana", PermissionsBoundary=arn),
-        error_of(iam.create_user, UserName="bob", PermissionsBoundary=arn),
-    ):
-        assert code == "UnsupportedOperation"
-        assert "squorum upgrade finish" in message
-    admin = f"http://127.0.0.1:{node.admin_port}"
-    finished = run_as_user(tmp_path, "upgrade", "finish", SQUORUM_ADMIN=admin, **ROOT.environment)
-    assert finished.returncode == 0, finished.stderr
-    iam.attach_user_policy(UserName="ana", PolicyArn=arn)
 
 
 def test_the_tag_keys_of_a_user_ignore_case(iam, unique):

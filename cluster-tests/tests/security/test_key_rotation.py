@@ -13,13 +13,12 @@ from squorum_tests.faults.wall_clock import WallClock
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import Cluster, peers_on_loopback
 from squorum_tests.nodes.exposure import DiskCopy
-from squorum_tests.nodes.leaders import settled
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.identities import session_of
-from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.queue import Queue, code_of, create_queue
 from squorum_tests.sqs.topic import Topic, follow, queue_at, sns_at
+from squorum_tests.waiting import wait_for
 
 DAY_SECONDS = 24 * 60 * 60
 
@@ -61,7 +60,7 @@ def test_clients_notice_a_rotation_only_if_it_revokes(make_node):
         keys.use_master_keys(node, "one")
     cluster.start()
     sqs = client.of_service("sqs", nodes[0].endpoint, ROOT)
-    queue = Queue(sqs, sqs.create_queue(QueueName="inbox")["QueueUrl"])
+    queue = create_queue(sqs, "inbox")
     topic = Topic(client.of_service("sns", nodes[0].endpoint, ROOT), "events")
     topic.may_send_to(queue)
     topic.subscribe(queue)
@@ -170,6 +169,6 @@ def test_a_rotation_warns_while_the_master_key_cannot_change(make_node):
     cluster.kill(2)
     for running in cluster.nodes[:2]:
         keys.use_master_keys(running, "old", "new")
-    settled(lambda: keys.keys(node)["pending_master_key"], "the new master key was not loaded")
+    wait_for(lambda: keys.keys(node)["pending_master_key"])
     assert "is not in use yet" in keys.run_keys(node).stdout
     assert "repeat this rotation" in keys.run_keys(node, "rotate").stderr

@@ -11,12 +11,12 @@ import pytest
 from squorum_tests.faults.fake_kms import HANG, KEY_FAULTS, TRANSIENT_FAULTS, FakeKms
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import Cluster, peers_on_loopback
-from squorum_tests.programs.background import wait_for
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.topic import RAW, Topic, sns_at
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.traffic import Traffic
 
 MESSAGES = size(300, 10_000)

@@ -11,12 +11,12 @@ from botocore.exceptions import ClientError
 from squorum_tests.faults.fake_kms import TRANSIENT_FAULTS, FakeKms, arn_of
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import Cluster, peers_on_loopback
-from squorum_tests.nodes.node import binary
-from squorum_tests.programs.background import wait_for
+from squorum_tests.nodes.node import Node, binary
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
-from squorum_tests.sqs.queue import Queue, code_of, queue_on
+from squorum_tests.sqs.queue import code_of, create_queue, queue_on
 from squorum_tests.sqs.topic import RAW, Topic, sns_at
+from squorum_tests.waiting import wait_for
 
 
 @pytest.fixture
@@ -40,10 +40,6 @@ def restart(node):
 
 def findings(node):
     return json.dumps(node.status()["findings"])
-
-
-def readiness(node):
-    return node.admin_get("/health/ready")[1]
 
 
 def keys_command(node, *arguments):
@@ -133,14 +129,16 @@ def test_a_new_cluster_is_not_ready_until_it_can_encrypt(kms, make_node):
     kms.configure(nodes[0])
     kms.faults["*"] = "AccessDeniedException"
     Cluster(nodes).spawn()
-    wait_for(lambda: "AccessDeniedException for master" in readiness(nodes[0]))
-    wait_for(lambda: "cannot bootstrap the cluster with encryption at rest" in readiness(nodes[2]))
+    wait_for(lambda: "AccessDeniedException for master" in Node.readiness(nodes[0]))
+    wait_for(
+        lambda: "cannot bootstrap the cluster with encryption at rest" in Node.readiness(nodes[2])
+    )
     assert not any(node.is_ready() for node in nodes)
     kms.faults.clear()
     nodes[0].wait_until_ready()
     sqs, marker = client.of_service("sqs", nodes[0].endpoint, ROOT, 5), secrets.token_hex(16)
-    Queue(sqs, sqs.create_queue(QueueName="jobs")["QueueUrl"]).send(marker)
-    wait_for(lambda: "lacks the master key kms-1/" in readiness(nodes[2]))
+    create_queue(sqs, "jobs").send(marker)
+    wait_for(lambda: "lacks the master key kms-1/" in Node.readiness(nodes[2]))
     for node in nodes:
         node.kill()
         for secret in (marker, ROOT.secret):
@@ -155,7 +153,7 @@ def test_turning_encryption_on_is_pending_until_the_kms_works(kms, own_node):
     assert "encryption is pending" in findings(own_node)
     assert own_node.metric("squorum_encryption_pending") == 1
     kms.faults.clear()
-    wait_for(lambda: own_node.status()["verdict"] == "well")
+    wait_for(lambda: own_node.status()["health"] == "healthy")
     assert own_node.metric("squorum_encryption_pending") == 0
 
 
@@ -185,7 +183,7 @@ def test_one_unreadable_message_holds_up_no_other(node, kms, visibility):
     assert node.metric("squorum_unreadable_messages", queue="jobs") == 1
 
     kms.faults.clear()
-    wait_for(lambda: node.status()["verdict"] == "well")
+    wait_for(lambda: node.status()["health"] == "healthy")
     assert queue.receive_one(wait=10)["Attributes"]["ApproximateReceiveCount"] == "1"
     assert dead.counters() == (0, 0, 0)
 

@@ -6,13 +6,13 @@ from http.client import HTTPConnection
 
 from squorum_tests.faults.fake_kms import FakeKms
 from squorum_tests.nodes import keys
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT
 from squorum_tests.sqs.policies import allow, deny
 from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.sqs.selected import Browser, dead_letter_all, outcomes_in
 from squorum_tests.sqs.signatures import Request, Signer
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import make
 
 SECRET = "no-line-has-this"
@@ -47,11 +47,9 @@ def test_a_redrive_needs_permission_to_send_to_each_destination(node, queue, use
     assert denied.counters() == (0, 0, 0)
 
 
-def test_actions_are_audited_without_message_contents(make_node, tmp_path):
+def test_actions_are_audited_without_message_contents(serve, tmp_path):
     log = tmp_path / "audit.json"
-    node = make_node(arguments=("--audit-log", str(log)))
-    node.found_closed()
-    node.start()
+    node = serve("--audit-log", str(log), closed=True)
     sqs = client.of_service("sqs", node.endpoint, ROOT)
     jobs, other = make(sqs, "jobs"), make(sqs, "other")
     jobs.send(SECRET, MessageAttributes={"a": {"DataType": "String", "StringValue": SECRET}})
@@ -113,9 +111,8 @@ def test_a_redrive_needs_no_kms_and_keeps_the_key(make_node):
         wait_for(lambda: other.bodies(wait=1) == [SECRET])
 
 
-def test_a_redrive_respects_the_quota_of_another_account(make_node):
-    node = make_node(arguments=("--max-stored-mib-per-account", "1"))
-    node.start()
+def test_a_redrive_respects_the_quota_of_another_account(serve):
+    node = serve("--max-stored-mib-per-account", "1")
     jobs = make(client.sqs(node.endpoint), "jobs")
     full = make(client.sqs(node.endpoint, account=OTHER_ACCOUNTS[0]), "full")
     jobs.send("moved")

@@ -6,7 +6,6 @@ import pytest
 from botocore.exceptions import ClientError
 
 from squorum_tests.nodes.node import Node, free_port
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, AccessKey, root_of
 from squorum_tests.sqs.identities import delete_user, new_key, new_user, set_policy
@@ -14,6 +13,7 @@ from squorum_tests.sqs.mapping import Mapping, filters
 from squorum_tests.sqs.policies import allow, deny, document, trust
 from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.topic import Subscription, Topic, queue_arn
+from squorum_tests.waiting import wait_for
 
 METADATA = "max-metadata-mib-per-account"
 MIB = 1 << 20

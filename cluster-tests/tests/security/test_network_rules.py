@@ -8,7 +8,7 @@ from squorum_tests.nodes.node import free_port
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
 from squorum_tests.sqs.policies import allow, document
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import create_queue
 from squorum_tests.sqs.signatures import Request, Signer
 
 PROXY, STRANGER = "127.0.0.9", "127.0.0.7"
@@ -41,7 +41,7 @@ def test_listeners_and_proxies_reach_conditions(make_node):
     node.found_closed()
     node.start()
     sqs = client.of_service("sqs", node.endpoint, ROOT)
-    queue = Queue(sqs, sqs.create_queue(QueueName="jobs")["QueueUrl"])
+    queue = create_queue(sqs, "jobs")
 
     def demand(operator, key, value):
         condition = {operator: {key: value}}

@@ -14,7 +14,7 @@ from squorum_tests.sqs.declared import IAM_VALUES, admin_routes, declared_action
 from squorum_tests.sqs.every_action import as_form, calls, json_call, query_call
 from squorum_tests.sqs.mapping import Mapping, lambda_at, rest_call
 from squorum_tests.sqs.policies import allow, document, trust
-from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.queue import Queue, code_of, create_queue
 from squorum_tests.sqs.signatures import Request, Signer
 from squorum_tests.sqs.topic import Topic, envelope_in
 
@@ -72,11 +72,9 @@ def new_queue(node: Node, key: AccessKey = ROOT) -> Queue:
 
 
 @pytest.fixture
-def node(make_node):
+def node(serve):
     function = f"f=http://127.0.0.1:{free_port()}/"
-    node = make_node(arguments=("--function", function, "--replication-factor", "3"))
-    node.found_closed()
-    node.start()
+    node = serve("--function", function, closed=True)
     new_queue(node)
     Topic(client.of_service("sns", node.endpoint, ROOT), "events")
     return node
@@ -120,7 +118,7 @@ def requests_of_every_action(node: Node):
 
     queue, topic = Queue(sqs, asked["DeleteQueue"]["QueueUrl"]), Topic(sns, "events")
     theirs = client.of_service("sqs", node.endpoint, root_of(OTHER_ACCOUNTS[0]))
-    inbox = Queue(theirs, theirs.create_queue(QueueName="inbox")["QueueUrl"])
+    inbox = create_queue(theirs, "inbox")
     topic.may_send_to(inbox)
     topic.subscribe(inbox)
     iam.create_role(RoleName="x", AssumeRolePolicyDocument=trust(ACCOUNT))

@@ -14,7 +14,6 @@ from dataclasses import dataclass, field, replace
 import pytest
 
 from squorum_tests.nodes.node import Node, free_port
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.oidc_issuer import Issuer
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
@@ -25,11 +24,12 @@ from squorum_tests.sqs.every_action import as_form, calls, json_call, query_call
 from squorum_tests.sqs.identities import new_user, set_policy
 from squorum_tests.sqs.mapping import Mapping, lambda_at, rest_call
 from squorum_tests.sqs.policies import allow, deny, document, trust
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, create_queue
 from squorum_tests.sqs.schedule import FUTURE, Group, definition, new_role, scheduler_at
 from squorum_tests.sqs.signatures import Request, Signer
 from squorum_tests.sqs.topic import Topic, envelope_in
 from squorum_tests.sqs.web_identity import WebRole, trusting
+from squorum_tests.waiting import wait_for
 
 TAG = {"zone": "locked"}
 TAGS = [{"Key": "zone", "Value": "locked"}]
@@ -188,7 +188,7 @@ class Matrix:
     def metadata_index(self) -> int:
         """The metadata and its digest can only change when this index of the log does."""
         (group,) = (it for it in self.node.status()["groups"] if it["name"] == "meta")
-        return group["replicas"][0]["applied"]
+        return group["replicas"][0]["applied_index"]
 
     def form(self, service: str, action: str, parameters: dict) -> Request:
         model = client.of_service(service, self.node.endpoint, ROOT).meta.service_model
@@ -204,13 +204,11 @@ class Matrix:
 
 
 @pytest.fixture
-def matrix(make_node):
+def matrix(serve):
     made = []
 
     def make(service, *arguments):
-        node = make_node(arguments=arguments)
-        node.found_closed()
-        node.start()
+        node = serve(*arguments, closed=True)
         made.append(Matrix(node, service))
         return made[0]
 
@@ -265,7 +263,7 @@ def test_sqs(matrix):
 def test_sns(matrix):
     m = matrix("sns")
     theirs = client.of_service("sqs", m.node.endpoint, root_of(OTHER_ACCOUNTS[0]))
-    inbox = Queue(theirs, theirs.create_queue(QueueName="inbox")["QueueUrl"])
+    inbox = create_queue(theirs, "inbox")
     for action in sorted(declared_actions("sns")):
         topic = Topic(m.sns, action)
         m.sns.tag_resource(ResourceArn=topic.arn, Tags=TAGS)
@@ -307,7 +305,7 @@ def test_sns(matrix):
 def test_lambda(matrix):
     m = matrix("lambda", "--function", f"f=http://127.0.0.1:{free_port()}/")
     api = lambda_at(m.node.endpoint, ROOT)
-    source = Queue(m.sqs, m.sqs.create_queue(QueueName="q")["QueueUrl"])
+    source = create_queue(m.sqs, "q")
     mapping = Mapping(api, source.arn, "f", Tags=TAG)
     by_id, by_arn = {"UUID": mapping.uuid}, {"Resource": mapping.arn}
     create = {"EventSourceArn": source.arn, "FunctionName": "f:NEW"}

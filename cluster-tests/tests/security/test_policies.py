@@ -12,9 +12,11 @@ from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, AccessKey, root_of
 from squorum_tests.sqs.client import ACCOUNT, REGION
 from squorum_tests.sqs.identities import new_user, session_of, set_policy
 from squorum_tests.sqs.policies import allow, deny, document
-from squorum_tests.sqs.queue import Queue, code_of, refused
+from squorum_tests.sqs.queue import Queue, code_of, create_queue, refused
 from squorum_tests.sqs.raw_http import Answer
 from squorum_tests.sqs.signatures import Request
+
+pytestmark = pytest.mark.core
 
 STRANGERS = {"Principal": "*"}
 POLL_SECONDS = 5
@@ -134,7 +136,7 @@ def test_no_message_goes_where_its_mover_may_not_send(queue, user, used_by, uniq
     own = f"arn:aws:sqs:{REGION}:{ACCOUNT}:{name}*"
     ana = user(allow("sqs:*", own), allow("sqs:*", arn_of(dead)))
     sqs = used_by(dead, ana).sqs
-    made = Queue(sqs, sqs.create_queue(QueueName=name)["QueueUrl"])
+    made = create_queue(sqs, name)
     redrive = json.dumps({"deadLetterTargetArn": arn_of(forbidden), "maxReceiveCount": 1})
     with refused("AccessDenied", f"… on resource: {arn_of(forbidden)} …", status=403):
         made.set(RedrivePolicy=redrive)

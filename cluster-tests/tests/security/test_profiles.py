@@ -113,9 +113,8 @@ def test_unusable_profiles_are_explained(run, aws, node, config, profile, error)
     assert_succeeds(run("queue", "list", AWS_PROFILE=profile, SQUORUM_DATA_DIR=str(node.data_dir)))
 
 
-def test_keys_that_cannot_be_written_are_an_error(make_node, aws):
-    node = make_node()
-    node.start()
+def test_keys_that_cannot_be_written_are_an_error(serve, aws):
+    node = serve()
     owner = ("--admin", f"http://127.0.0.1:{node.admin_port}", "--data-dir", str(node.data_dir))
     file, endpoint = aws / "credentials", {"AWS_ENDPOINT_URL": node.endpoint}
     with open("/dev/full", "w") as full:
@@ -135,9 +134,8 @@ def test_keys_that_cannot_be_written_are_an_error(make_node, aws):
     assert_succeeds(run_as_user(aws.parent, "user", "add", "ana", **endpoint))
 
 
-def test_redirected_keys_form_a_valid_credentials_file(make_node, aws):
-    node = make_node()
-    node.start()
+def test_redirected_keys_form_a_valid_credentials_file(serve, aws):
+    node = serve()
     file = aws / "credentials"
 
     def append(*arguments: str, **environment: str) -> None:

@@ -5,10 +5,10 @@ from botocore.exceptions import ClientError
 
 from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.securing import secure
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.resources import User
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ANY, ROOT
+from squorum_tests.waiting import wait_for
 
 KEY, POLICY = {"KmsMasterKeyId": "alias/mine"}, '{"Name": "p"}'
 

@@ -10,16 +10,16 @@ from botocore.exceptions import ClientError
 from squorum_tests.nodes.cluster import on_loopback
 from squorum_tests.nodes.node import binary
 from squorum_tests.nodes.replicas import digests
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, AccessKey, root_of
 from squorum_tests.sqs.declared import admin_routes
 from squorum_tests.sqs.identities import new_user, session_of
 from squorum_tests.sqs.policies import allow, document, trust
-from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.queue import Queue, code_of, create_queue
 from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.sqs.signatures import Request, Signer
 from squorum_tests.sqs.topic import Topic, queue_at, sns_at
+from squorum_tests.waiting import wait_for
 
 CUSTOM_REGIONS = 16
 BODY = "x" * 250_000
@@ -27,18 +27,6 @@ STORED = "max-stored-mib-per-account"
 METADATA = "max-metadata-mib-per-account"
 QUEUES = "max-queues-per-account"
 RATE = "max-requests-per-second"
-
-
-@pytest.fixture
-def start(make_node):
-    def start(*arguments: str, is_secured: bool = False):
-        node = make_node(arguments=arguments)
-        if is_secured:
-            node.found_closed()
-        node.start()
-        return node
-
-    return start
 
 
 def create(node, service: str, name: str, region: str = client.REGION, key=None) -> str:
@@ -62,8 +50,7 @@ def assert_rejected(node, limit: str, code: str, call) -> None:
 
 
 def new_queue(node, name: str, account: str | None = None) -> Queue:
-    sqs = client.sqs(node.endpoint, account=account)
-    return Queue(sqs, sqs.create_queue(QueueName=name)["QueueUrl"])
+    return create_queue(client.sqs(node.endpoint, account=account), name)
 
 
 def stored(node, account: str = client.ACCOUNT) -> float:
@@ -71,8 +58,8 @@ def stored(node, account: str = client.ACCOUNT) -> float:
 
 
 @pytest.mark.parametrize(("service", "code"), [("sqs", "OverLimit"), ("sns", "TopicLimitExceeded")])
-def test_a_user_cannot_invent_regions_without_bound(start, service, code):
-    node = start(is_secured=True)
+def test_a_user_cannot_invent_regions_without_bound(serve, service, code):
+    node = serve(closed=True)
     iam = client.of_service("iam", node.endpoint, ROOT)
     only_one_name = allow(["sqs:CreateQueue", "sns:CreateTopic"], f"arn:*:{service}:*:*:jobs")
     key = new_user(iam, "creator", only_one_name)
@@ -99,8 +86,8 @@ def test_a_user_cannot_invent_regions_without_bound(start, service, code):
     assert all(f"us-east-{number}" in shown for number in created)
 
 
-def test_allowed_regions(start):
-    node = start()
+def test_allowed_regions(serve):
+    node = serve()
     old = create(node, "sqs", "old", "eu-west-1")
     node.stop()
     node.environment["SQUORUM_ALLOWED_REGIONS"] = "us-east-1, office"
@@ -114,6 +101,7 @@ def test_allowed_regions(start):
     client.sqs(node.endpoint, region="eu-west-1").delete_queue(QueueUrl=old)
 
 
+@pytest.mark.core
 @pytest.mark.parametrize(
     ("service", "limit", "code"),
     [
@@ -121,8 +109,8 @@ def test_allowed_regions(start):
         ("sns", "max-topics-per-account", "TopicLimitExceeded"),
     ],
 )
-def test_resources_per_account(start, service, limit, code):
-    node = start(f"--{limit}", "2")
+def test_resources_per_account(serve, service, limit, code):
+    node = serve(f"--{limit}", "2")
     first = create(node, service, "first")
     create(node, service, "second", "cn-north-1")
     create(node, service, "foreign", key=AccessKey(OTHER_ACCOUNTS[0], "any"))
@@ -135,8 +123,8 @@ def test_resources_per_account(start, service, limit, code):
     create(node, service, "third", "eu-west-1")
 
 
-def test_stored_bytes_cover_every_way_in_and_every_way_out(start):
-    node = start(f"--{STORED}", "1")
+def test_stored_bytes_cover_every_way_in_and_every_way_out(serve):
+    node = serve(f"--{STORED}", "1")
     queue, other = new_queue(node, "jobs"), new_queue(node, "other")
     sqs, topic = queue.sqs, Topic(sns_at(node.endpoint), "events")
     topic.subscribe(queue, RawMessageDelivery="true")
@@ -170,8 +158,8 @@ def test_stored_bytes_cover_every_way_in_and_every_way_out(start):
     assert stored(node) == 0
 
 
-def test_a_move_to_a_full_account_waits(start):
-    node, account = start(f"--{STORED}", "1"), OTHER_ACCOUNTS[0]
+def test_a_move_to_a_full_account_waits(serve):
+    node, account = serve(f"--{STORED}", "1"), OTHER_ACCOUNTS[0]
     dead, full = new_queue(node, "dead"), new_queue(node, "full", account)
     send_dead_letters(new_queue(node, "source"), dead)
     dead.send("moved")
@@ -236,8 +224,8 @@ def throttle(call, calls_max: int = 200) -> None:
         repeat()
 
 
-def test_request_rate_per_key(start):
-    node = start("--max-requests-per-second", "1")
+def test_request_rate_per_key(serve):
+    node = serve("--max-requests-per-second", "1")
     queue = new_queue(node, "jobs")
     throttle(lambda: queue.send("x"))
     queue.receive()
@@ -248,8 +236,8 @@ def test_request_rate_per_key(start):
     assert node.metric("squorum_requests", action="SendMessage", answer="throttled") == 1
 
 
-def test_sessions_of_a_role_share_one_rate(start):
-    node = start(is_secured=True)
+def test_sessions_of_a_role_share_one_rate(serve):
+    node = serve(closed=True)
     iam = client.of_service("iam", node.endpoint, ROOT)
     key = new_user(iam, "worker", allow("sts:AssumeRole"))
     role = iam.create_role(RoleName="jobs", AssumeRolePolicyDocument=trust(client.ACCOUNT))["Role"]
@@ -300,15 +288,15 @@ def fill(node, limit: str, account: str, count_max: int) -> int:
     [(it, it) for it in (QUEUES, "max-topics-per-account", STORED, METADATA)]
     + [(STORED, METADATA)],
 )
-def test_an_override_replaces_the_quota_of_one_account(start, setting, limit):
+def test_an_override_replaces_the_quota_of_one_account(serve, setting, limit):
     raised, unlimited = OTHER_ACCOUNTS
     overrides = f"{raised}:{setting}=2,{unlimited}:{setting}=unlimited"
-    node = start(f"--{setting}", "1", "--quota-overrides", overrides)
+    node = serve(f"--{setting}", "1", "--quota-overrides", overrides)
     assert [fill(node, limit, it, 3) for it in (client.ACCOUNT, raised, unlimited)] == [1, 2, 3]
 
 
-def test_overrides_of_the_request_rate(start, tmp_path):
-    node = start(is_secured=True)
+def test_overrides_of_the_request_rate(serve, tmp_path):
+    node = serve(closed=True)
     iam = client.of_service("iam", node.endpoint, ROOT)
     keys = {name: new_user(iam, name, allow("*")) for name in ("plain", "Slow", "free")}
     role = iam.create_role(RoleName="jobs", AssumeRolePolicyDocument=trust(client.ACCOUNT))["Role"]
@@ -340,8 +328,8 @@ def burst(request: Request, count: int = 8) -> list:
         return list(pool.map(Request.send, [request] * count))
 
 
-def test_every_admin_route_but_the_health_checks_is_throttled(start):
-    node = start(f"--{RATE}", "1", is_secured=True)
+def test_every_admin_route_but_the_health_checks_is_throttled(serve):
+    node = serve(f"--{RATE}", "1", closed=True)
     create(node, "sqs", "jobs", key=ROOT)
 
     def statuses(method: str, route: str, **headers: str) -> set[int]:
@@ -369,9 +357,9 @@ def nearly_full(node) -> list[dict]:
     return [it for it in node.status()["findings"] if it["code"] == "quota-nearly-full"]
 
 
-def test_usage_is_reported_and_a_finding_appears_at_90_percent(start):
+def test_usage_is_reported_and_a_finding_appears_at_90_percent(serve):
     account = OTHER_ACCOUNTS[0]
-    node = start(f"--{STORED}", "2", "--quota-overrides", f"{account}:{QUEUES}=10")
+    node = serve(f"--{STORED}", "2", "--quota-overrides", f"{account}:{QUEUES}=10")
     new_queue(node, "unlimited")
     queues = [new_queue(node, f"q{number}", account) for number in range(8)]
     queues[0].send(BODY)
@@ -395,8 +383,8 @@ def test_usage_is_reported_and_a_finding_appears_at_90_percent(start):
 
 
 @pytest.mark.long("waits for the ten seconds over which a rate is averaged")
-def test_the_request_rate_is_reported(start):
-    node = start(f"--{RATE}", "2")
+def test_the_request_rate_is_reported(serve):
+    node = serve(f"--{RATE}", "2")
     sqs = client.sqs(node.endpoint, account=OTHER_ACCOUNTS[0])
 
     def is_reported() -> bool:

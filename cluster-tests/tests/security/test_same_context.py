@@ -8,7 +8,6 @@ import pytest
 
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import Cluster
-from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.securing import root_keys, secure
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
@@ -16,8 +15,8 @@ from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.every_action import json_call
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow, deny, document, trust
-from squorum_tests.sqs.queue import Queue, code_of
-from squorum_tests.sqs.redrive import dead_letter, send_dead_letters
+from squorum_tests.sqs.queue import Queue, code_of, create_queue
+from squorum_tests.sqs.redrive import dead_letter, ended_task, send_dead_letters
 from squorum_tests.sqs.signatures import Request, Signer
 from squorum_tests.sqs.topic import Topic, envelope_in, follow, queue_at, sns_at
 
@@ -39,29 +38,20 @@ def as_user(node, key, queue):
 
 
 def explain(node, **parameters):
-    status, text = node.admin_get(f"/policy/explain?{urlencode(parameters)}")
-    assert status == 200, text
-    return json.loads(text)
+    return node.admin_json(f"/policy/explain?{urlencode(parameters)}")
 
 
 def finished_move(sqs, dead):
     arn = dead.arn
     sqs.start_message_move_task(SourceArn=arn)
-
-    def ended():
-        task = sqs.list_message_move_tasks(SourceArn=arn)["Results"][0]
-        return task if task["Status"] != "RUNNING" else None
-
-    return settled(ended, "the move task did not end")
+    return ended_task(sqs, arn)
 
 
 @pytest.mark.parametrize("source", ["dropped its policy", "was recreated"])
-def test_a_move_task_does_not_reach_a_former_source(make_node, source):
-    node = make_node(arguments=("--immediate-recreate-and-purge",))
-    node.found_closed()
-    node.start()
+def test_a_move_task_does_not_reach_a_former_source(serve, source):
+    node = serve("--immediate-recreate-and-purge", closed=True)
     sqs, iam = (client.of_service(it, node.endpoint, ROOT) for it in ("sqs", "iam"))
-    pay, dead, other = (Queue(sqs, sqs.create_queue(QueueName=it)["QueueUrl"]) for it in "pdo")
+    pay, dead, other = (create_queue(sqs, it) for it in "pdo")
     send_dead_letters(pay, dead)
     send_dead_letters(other, dead)
     pay.send()
@@ -129,10 +119,10 @@ def test_explain_and_simulations_use_the_keys_of_a_session(node, iam, queue, uni
     policy = document(allow("sqs:*"), *denials)
     iam.put_role_policy(RoleName=name, PolicyName="p", PolicyDocument=policy)
     question = {"role": name, "action": "SendMessage", "queue": queue().name}
-    assert explain(node, **question)["verdict"] == "allowed"
+    assert explain(node, **question)["decision"] == "allowed"
     for key, value in values.items():
         explained = explain(node, **question, **{f"set.{key}": value})
-        assert (explained["verdict"], explained["unused_keys"]) == ("denied", [])
+        assert (explained["decision"], explained["unused_keys"]) == ("denied", [])
         entry = {"ContextKeyName": key, "ContextKeyValues": [value], "ContextKeyType": "string"}
         simulated = iam.simulate_custom_policy(
             PolicyInputList=[policy], ActionNames=["sqs:SendMessage"], ContextEntries=[entry]
@@ -156,7 +146,7 @@ def test_only_a_kms_key_keeps_anonymous_callers_out(make_node):
     keys.use_master_keys(node, "one")
     node.start()
     sqs = client.of_service("sqs", node.endpoint, ROOT)
-    public = Queue(sqs, sqs.create_queue(QueueName="public")["QueueUrl"])
+    public = create_queue(sqs, "public")
     public.set(Policy=document(allow("sqs:*", Principal="*")))
     batch = [{"Id": "1", "MessageBody": "x"}]
     for attributes, expected in (
@@ -169,13 +159,13 @@ def test_only_a_kms_key_keeps_anonymous_callers_out(make_node):
         assert status("ReceiveMessage") == expected
         assert status("GetQueueAttributes") == 200
         explained = explain(node, anonymous="", action="SendMessage", queue=public.name)
-        assert (explained["verdict"] == "allowed") == (expected == 200)
+        assert (explained["decision"] == "allowed") == (expected == 200)
 
 
 def foreign_subscription(node, topic):
     """Returns the UnsubscribeURL of a new subscription that an unsigned link has confirmed."""
     sqs = client.of_service("sqs", node.endpoint, root_of(OTHER))
-    topic.may_send_to(inbox := Queue(sqs, sqs.create_queue(QueueName=topic.name)["QueueUrl"]))
+    topic.may_send_to(inbox := create_queue(sqs, topic.name))
     topic.subscribe(inbox)
     assert follow(envelope_in(inbox)["SubscribeURL"])[0] == 200
     topic.publish()
@@ -198,10 +188,8 @@ def test_an_unsigned_unsubscribe_needs_its_token(node, sns, topic, unique):
     assert topic.subscriptions() == []
 
 
-def test_old_links_work_with_a_setting(make_node):
-    node = make_node(arguments=("--allow-unsigned-unsubscribe",))
-    node.found_closed()
-    node.start()
+def test_old_links_work_with_a_setting(serve):
+    node = serve("--allow-unsigned-unsubscribe", closed=True)
     topic = Topic(client.of_service("sns", node.endpoint, ROOT), "t")
     assert follow(foreign_subscription(node, topic).partition("&Token=")[0])[0] == 200
     assert topic.subscriptions() == []
@@ -213,7 +201,9 @@ def test_explain_agrees_with_the_request_for_a_recreated_user(node, iam, queue, 
     (pay := queue()).set(Policy=document(named))
     for expected, code in (("allowed", None), ("not-allowed", "AccessDenied")):
         assert code_of(as_user(node, key, pay).send) == code
-        assert explain(node, user=name, action="SendMessage", queue=pay.name)["verdict"] == expected
+        assert (
+            explain(node, user=name, action="SendMessage", queue=pay.name)["decision"] == expected
+        )
         key = recreate(iam, user, name, key)
 
 
@@ -222,12 +212,12 @@ def test_explain_knows_topics_and_further_permissions(node, topic, queue, user, 
     actions = ("Publish", "sns:Unsubscribe", "UntagResource", "ConfirmSubscription", "CreateTopic")
     for expected in ("allowed", "denied"):
         for action in actions:
-            assert explain(node, user=name, action=action, topic=topic.name)["verdict"] == expected
+            assert explain(node, user=name, action=action, topic=topic.name)["decision"] == expected
         topic.set(Policy=document(deny("sns:*", Principal="*", Sid="Nobody")))
-    assert explain(node, user=name, action="ListTopics")["verdict"] == "allowed"
+    assert explain(node, user=name, action="ListTopics")["decision"] == "allowed"
     assert node.admin_get(f"/policy/explain?user={name}&action=Publish&topic=none")[0] == 404
     explained = explain(node, user=name, action="StartMessageMoveTask", queue=queue().name)
-    assert (explained["verdict"], explained["action"]) == ("not-allowed", "sqs:ReceiveMessage")
+    assert (explained["decision"], explained["action"]) == ("not-allowed", "sqs:ReceiveMessage")
 
 
 def test_a_rejected_change_does_not_bind_a_policy_to_a_new_user(node, iam, queue, user, unique):

@@ -2,8 +2,6 @@
 
 import pytest
 
-from squorum_tests.nodes.cluster import started
-from squorum_tests.nodes.node import Node
 from squorum_tests.nodes.shell import Shell
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
@@ -12,11 +10,8 @@ from squorum_tests.sqs.schedule import new_role
 
 
 @pytest.fixture(scope="module")
-def root(tmp_path_factory):
-    node = Node(tmp_path_factory.mktemp("closed"))
-    node.found_closed()
-    with started(node):
-        yield Shell(tmp_path_factory.mktemp("home"), node, ROOT.environment)
+def root(start_closed_for_module, tmp_path_factory):
+    return Shell(tmp_path_factory.mktemp("home"), start_closed_for_module(), ROOT.environment)
 
 
 def add(root: Shell, options: str) -> Shell:

@@ -13,15 +13,15 @@ from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.nodes.exposure import DiskCopy, reported_secrets
-from squorum_tests.nodes.released import AUTHENTICATION_LEVEL, CLUSTER_KEYS_LEVEL, RELEASES
+from squorum_tests.nodes.released import RELEASES
 from squorum_tests.nodes.securing import root_keys, secure
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import AccessKey
 from squorum_tests.sqs.identities import new_user, session_of
-from squorum_tests.sqs.queue import Queue, sha256
+from squorum_tests.sqs.queue import create_queue, sha256
 from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.sqs.topic import RAW, Topic, follow, queue_at, sns_at
+from squorum_tests.waiting import wait_for
 
 
 @dataclass
@@ -40,7 +40,7 @@ class Markers:
             client.of_service(service, node.endpoint, root)
             for service in ("iam", "sts", "sqs", "sns")
         )
-        queue, topic = Queue(sqs, sqs.create_queue(QueueName=name)["QueueUrl"]), Topic(sns, name)
+        queue, topic = create_queue(sqs, name), Topic(sns, name)
         topic.may_send_to(queue)
         topic.subscribe(queue)
         topic.publish(body := secrets.token_hex(16))
@@ -177,9 +177,8 @@ def test_secrets_from_before_encryption_are_reported_until_they_are_replaced(mak
     assert reported_secrets(node) == {}
 
 
-def test_secrets_from_after_encryption_are_not_exposed(make_node):
-    node = make_node()
-    node.start()
+def test_secrets_from_after_encryption_are_not_exposed(serve):
+    node = serve()
     restart_encrypted(node, lambda node: keys.use_master_keys(node, "one"))
     root = root_keys(secure(Cluster([node])))[client.ACCOUNT]
     node.proves_ownership = True
@@ -189,12 +188,10 @@ def test_secrets_from_after_encryption_are_not_exposed(make_node):
     assert reported_secrets(node) == {"receipt-handle/1": "yes"}
 
 
-@pytest.mark.parametrize(
-    "release",
-    [it for it in RELEASES if AUTHENTICATION_LEVEL <= it.feature_level < CLUSTER_KEYS_LEVEL],
-    ids=str,
-)
-def test_secrets_that_a_release_exposed_are_reported(make_node, release):
+@pytest.mark.released_binary
+def test_secrets_that_a_release_exposed_are_reported(make_node):
+    """Version 0.2.0 has access keys, but does not record which of them it stored in plaintext."""
+    (release,) = (it for it in RELEASES if it.version == "0.2.0")
     node = make_node(program=release.binary())
     root = give_root_key(node)
     node.start()
@@ -221,9 +218,8 @@ def content_based_queue(node, name):
     return queue
 
 
-def test_digests_of_new_queues_and_topics_do_not_confirm_a_body(make_node):
-    node = make_node()
-    node.start()
+def test_digests_of_new_queues_and_topics_do_not_confirm_a_body(serve):
+    node = serve()
     sns = sns_at(node.endpoint)
     old_queue = content_based_queue(node, "old.fifo")
     old_topic = Topic(sns, "old.fifo", ContentBasedDeduplication="true")

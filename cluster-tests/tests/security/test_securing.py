@@ -42,14 +42,14 @@ def test_a_cluster_closes_under_load(open_cluster, unique):
         # Whoever has no key yet is served, and named.
         assert send_code(others[0], ANY, url) is None
         report = secure(cluster, "--check")
-        assert report["access"] == "prepared"
-        refused = {refusal["access_key_id"] for refusal in report["refusals"]}
+        assert report["authentication"] == "prepared"
+        refused = {denial["access_key_id"] for denial in report["denials"]}
         assert refused == {ANY.id}
         assert secure(cluster) == {"root_keys": []}
         for node in cluster.nodes:
             assert send_code(node, ANY, url) == "InvalidClientTokenId"
             assert send_code(node, ana, url) is None
-    assert secure(cluster, "--check")["access"] == "closed"
+    assert secure(cluster, "--check")["authentication"] == "enabled"
 
 
 def post_access(node: Node, step: str, **headers: str) -> int:
@@ -66,7 +66,7 @@ def test_no_stranger_is_there_first(own_node):
     """SeaweedFS: everything was open until the first identity, which anybody could make."""
     cluster = Cluster([own_node])
     host = f"{own_node.place.host}:{own_node.port}"
-    for step in ("prepare", "close"):
+    for step in ("prepare", "enable"):
         for token in ({}, {"X-Squorum-Owner": ""}, {"X-Squorum-Owner": "x"}):
             assert post_access(own_node, step, **token) == 403
     strangers = [ANY, AccessKey(ACCOUNT, "x"), AccessKey("root", "x" * 40), AccessKey("", "")]
@@ -97,7 +97,7 @@ def test_what_a_stranger_leaves_behind_is_named(own_node):
     )
     client.sqs(own_node.endpoint).create_queue(QueueName="jobs", Attributes={"Policy": policy})
     report = secure(cluster, "--check")
-    assert [found["statement"] for found in report["open_policies"]] == ["All"]
+    assert [found["statement"] for found in report["public_policies"]] == ["All"]
     assert [found["statement"] for found in report["conditional_policies"]] == ["Mine"]
 
 

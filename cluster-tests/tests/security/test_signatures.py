@@ -12,6 +12,8 @@ from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.identities import session_of
 from squorum_tests.sqs.signatures import Request, Signer
 
+pytestmark = pytest.mark.core
+
 LIST = (("Action", "ListQueues"),)
 
 
@@ -57,11 +59,9 @@ def test_the_error_names_a_header_that_a_proxy_removed(node):
     assert "header 'x-trace', which did not reach" in html.unescape(answer.body.decode())
 
 
-def test_the_explanation_leaks_no_secret(make_node, tmp_path):
+def test_the_explanation_leaks_no_secret(serve, tmp_path):
     audit_log = tmp_path / "audit.log"
-    node = make_node(arguments=("--audit-log", str(audit_log)))
-    node.found_closed()
-    node.start()
+    node = serve("--audit-log", str(audit_log), closed=True)
     session = session_of(client.of_service("sts", node.endpoint, ROOT).get_session_token())
     signer = Signer(replace(session, secret="wrong"))
     query = (("Action", "SendMessage"), ("MessageBody", "confidential"))

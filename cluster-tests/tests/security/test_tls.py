@@ -17,9 +17,9 @@ from botocore.exceptions import ClientError, SSLError
 
 from squorum_tests.nodes.keys import make_certificates
 from squorum_tests.nodes.node import Node, binary
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.signatures import Request
+from squorum_tests.waiting import wait_for
 
 
 def run(*arguments: str, **environment: str) -> subprocess.CompletedProcess:
@@ -77,6 +77,7 @@ def test_who_has_another_authority_is_warned(node, tmp_path):
         encrypted(node, tmp_path / "other/ca.pem").list_queues()
 
 
+@pytest.mark.core
 @pytest.mark.fact("signature.invalid-security")
 def test_a_certificate_ends_plain_http_but_for_health(node, certificates):
     assert node.stop() == 0
@@ -125,12 +126,13 @@ def status_over_tls(node: Node, ca) -> int:
         return answer.status
 
 
+@pytest.mark.core
 def test_commands_speak_tls(node, certificates):
     ca = str(certificates / "ca.pem")
     admin = f"https://localhost:{node.admin_port}"
     assert run("health", "--admin", admin, "--ca", ca).returncode == 0
     status = run("status", "--admin", admin, "-o", "json", AWS_CA_BUNDLE=ca)
-    assert json.loads(status.stdout)["verdict"] == "well"
+    assert json.loads(status.stdout)["health"] == "healthy"
     refused = run("status", "--admin", admin)
     assert refused.returncode == 2
     assert "UnknownIssuer" in refused.stdout

@@ -13,7 +13,7 @@ from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, AccessKey, root_of
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.policies import allow, deny, document
-from squorum_tests.sqs.queue import Queue, code_of, refused
+from squorum_tests.sqs.queue import code_of, create_queue, refused
 from squorum_tests.sqs.topic import (
     RAW,
     SERVICE,
@@ -84,7 +84,7 @@ def test_a_queue_takes_what_its_policy_allows(node, topic, queue):
     topic.subscribe(inbox := queue(), RedrivePolicy={"deadLetterTargetArn": dead.arn}, **RAW)
     topic.publish()
     assert (inbox.bodies(), dead.bodies()) == ([], ["m"])
-    assert '"trouble":"forbidden"' in node.admin_get(f"/topics/{ACCOUNT}/{topic.name}")[1]
+    assert '"problem":"forbidden"' in node.admin_get(f"/topics/{ACCOUNT}/{topic.name}")[1]
     for principal, operator, key, value, is_taken in (
         (SERVICE, "ArnEquals", "SourceArn", topic.arn, True),
         (SERVICE, "ArnEquals", "SourceArn", topic.arn + "x", False),
@@ -160,7 +160,7 @@ def test_another_account(node, sns, topic):
     sqs, theirs = (
         client.of_service(name, node.endpoint, root_of(OTHER)) for name in ("sqs", "sns")
     )
-    topic.may_send_to(inbox := Queue(sqs, sqs.create_queue(QueueName=topic.name)["QueueUrl"]))
+    topic.may_send_to(inbox := create_queue(sqs, topic.name))
     for authenticates, status in (("false", 200), ("true", 403)):
         made = topic.subscribe(inbox)
         theirs.confirm_subscription(

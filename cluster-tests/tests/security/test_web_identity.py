@@ -9,7 +9,6 @@ import time
 import pytest
 from botocore.exceptions import ClientError
 
-from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.commands import environment_of_user, run_as_user
 from squorum_tests.nodes.node import Node
 from squorum_tests.programs.documents import blocks
@@ -43,12 +42,12 @@ def issuer(tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def shared_nodes(tmp_path_factory, issuer):
-    arguments = ("--oidc-issuers", issuer.url, "--oidc-audiences", f"{AUDIENCE},second")
-    node = Node(tmp_path_factory.mktemp("web"), arguments=arguments)
-    node.found_closed()
-    with started(node) as nodes:
-        yield nodes
+def shared_nodes(start_closed_for_module, issuer):
+    return [
+        start_closed_for_module(
+            "--oidc-issuers", issuer.url, "--oidc-audiences", f"{AUDIENCE},second"
+        )
+    ]
 
 
 @pytest.fixture

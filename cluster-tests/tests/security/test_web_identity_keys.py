@@ -29,14 +29,12 @@ def other(tmp_path):
 
 
 @pytest.fixture
-def start(make_node, tmp_path):
+def start(serve, tmp_path):
     """Starts a node with a configuration file, and returns it with a role that trusts the issuer."""
 
     def start(issuer: Issuer, table: str = ""):
         (tmp_path / "node.toml").write_text(f"[oidc.'{issuer.url}']\n{table}")
-        node = make_node(arguments=("--config", str(tmp_path / "node.toml")))
-        node.found_closed()
-        node.start()
+        node = serve("--config", str(tmp_path / "node.toml"), closed=True)
         return node, WebRole(node.endpoint, trusting(issuer.name))
 
     return start

@@ -8,10 +8,12 @@ import pytest
 from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.load import load
 from squorum_tests.nodes.stored import receive_exactly
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.client import ACCOUNT
-from squorum_tests.sqs.queue import Queue, md5, sha256
+from squorum_tests.sqs.queue import create_queue, md5, sha256
 from squorum_tests.sqs.topic import RAW, Topic, envelope_in, queue_arn, queue_at, sns_at, typed
+from squorum_tests.waiting import wait_for
+
+pytestmark = pytest.mark.core
 
 TRACE = "Root=1-5759e988-bd862e3fe1be46a994272793"
 
@@ -80,7 +82,7 @@ def test_raw(sns, topic, queue):
 @pytest.mark.sns("4.6 4.27")
 def test_the_largest_message_to_a_queue_of_another_region(topic, sqs_of):
     sqs = sqs_of(region="eu-west-1")
-    topic.subscribe(inbox := Queue(sqs, sqs.create_queue(QueueName=topic.name)["QueueUrl"]), **RAW)
+    topic.subscribe(inbox := create_queue(sqs, topic.name), **RAW)
     topic.set(MaximumMessageSize=1 << 20)
     topic.publish("é" * (1 << 19))
     assert inbox.receive_one()["MD5OfBody"] == md5("é" * (1 << 19))
@@ -219,9 +221,8 @@ def test_the_bench_finds_all_copies(node):
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_the_bench_sends_to_each_queue_without_a_topic(make_node):
-    node = make_node()
-    node.start()
+def test_the_bench_sends_to_each_queue_without_a_topic(serve):
+    node = serve()
     report = load("send", node, fan_out=3, without_topic=None, messages=200)
     assert (report["sent"], report["errors"]) == (200, 0)
     assert node.metric("squorum_requests", action="SendMessage") == 600

@@ -11,6 +11,8 @@ from squorum_tests.sqs.topic import (
     typed,
 )
 
+pytestmark = pytest.mark.core
+
 ALARMS = {
     "$or": [{"metricName": ["CPU", "Read"]}, {"namespace": ["EC2", "ES"]}],
     "detail": {"scope": ["Service"], "$or": [{"source": ["cw"]}, {"type": ["Alarm"]}]},

@@ -7,6 +7,8 @@ import pytest
 from squorum_tests.sqs.queue import refused
 from squorum_tests.sqs.topic import RAW, invalid, typed
 
+pytestmark = pytest.mark.core
+
 
 @pytest.mark.sns("8.1-3")
 def test_message_and_subject(topic):

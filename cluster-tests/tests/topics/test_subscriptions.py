@@ -6,12 +6,14 @@ import re
 import pytest
 
 from squorum_tests.faults.wall_clock import WallClock
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS
 from squorum_tests.sqs.client import ACCOUNT, REGION
-from squorum_tests.sqs.queue import Queue, refused
+from squorum_tests.sqs.queue import Queue, create_queue, refused
 from squorum_tests.sqs.topic import RAW, Topic, envelope_in, follow, invalid, queue_arn, sns_at
+from squorum_tests.waiting import wait_for
+
+pytestmark = pytest.mark.core
 
 
 @pytest.mark.sns("1.6 1.9-10 6.1-2 6.9-10 6.21-22")
@@ -158,8 +160,7 @@ def test_quotas(topic, fifo_topic):
 
 
 def foreign_queue(node, name: str) -> Queue:
-    sqs = client.sqs(node.endpoint, account=OTHER_ACCOUNTS[0])
-    return Queue(sqs, sqs.create_queue(QueueName=name)["QueueUrl"])
+    return create_queue(client.sqs(node.endpoint, account=OTHER_ACCOUNTS[0]), name)
 
 
 @pytest.mark.sns("2.3 6.3-5 7.9 9.6-7 9.9")

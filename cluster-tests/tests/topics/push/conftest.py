@@ -14,18 +14,18 @@ FUNCTIONS = 40
 INVOKE_FUNCTIONS = 10
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def web():
     with WebEndpoint() as endpoint:
         yield endpoint
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def trusted_ca(tmp_path_factory):
     return tmp_path_factory.mktemp("trusted")
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def tls_servers(trusted_ca, tmp_path_factory):
     """HTTPS servers by the kind of certificate that they have."""
     other_ca = tmp_path_factory.mktemp("untrusted")
@@ -38,14 +38,14 @@ def tls_servers(trusted_ca, tmp_path_factory):
         yield {kind: stack.enter_context(WebEndpoint(tls=it)) for kind, it in certificates.items()}
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def stoppable_web():
     """A test may stop this server, and must start it again."""
     with WebEndpoint() as endpoint:
         yield endpoint
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def shared_nodes(request, tmp_path_factory, web, stoppable_web, tls_servers, trusted_ca):
     directory = tmp_path_factory.mktemp("push")
     is_single = request.config.getoption("--squorum-nodes") == 1
@@ -96,7 +96,7 @@ def dead(topic, queue):
     return made
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def function(web):
     """Returns the ARN and the route of a configured function that no test has used yet."""
     unused = [f"f{number}" for number in range(FUNCTIONS)]
@@ -108,7 +108,7 @@ def function(web):
     return take
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def invoke_function(web):
     """Like `function`, but the endpoint has the `invoke` format."""
     unused = [f"i{number}" for number in range(INVOKE_FUNCTIONS)]

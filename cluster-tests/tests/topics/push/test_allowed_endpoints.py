@@ -15,7 +15,6 @@ from squorum_tests.machines import network
 from squorum_tests.machines.name_server import TTL_SECONDS, NameServer
 from squorum_tests.nodes.cluster import on_loopback
 from squorum_tests.nodes.node import Node, free_port
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import Response, WebEndpoint
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import code_of, refused
@@ -28,6 +27,7 @@ from squorum_tests.sqs.web_subscriber import (
     retries,
     subscribe,
 )
+from squorum_tests.waiting import wait_for
 
 NAME = "hooks.test"
 needs_root = pytest.mark.skipif(
@@ -152,10 +152,9 @@ def test_the_ports_of_members_are_rejected_even_if_listed(request, tmp_path):
     assert [line for node in cluster.nodes for line in node.unexpected_errors()] == []
 
 
-def test_a_subscription_that_is_no_longer_allowed_keeps_its_backlog(make_node, web, route):
+def test_a_subscription_that_is_no_longer_allowed_keeps_its_backlog(serve, web, route):
     kept, removed = route(), route()
-    node = make_node(arguments=("--push-allow", web.url))
-    node.start()
+    node = serve("--push-allow", web.url)
     topic = Topic(sns_at(node.endpoint), "t")
     witness = WebSubscriber(topic, kept).confirm()
     hook = WebSubscriber(topic, removed, DeliveryPolicy=retries(0)).confirm()

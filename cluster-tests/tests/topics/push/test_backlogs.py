@@ -7,12 +7,12 @@ import threading
 import pytest
 
 from squorum_tests.nodes.cluster import Cluster
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.queue import code_of
 from squorum_tests.sqs.topic import RAW, Topic, follow, queue_at, sns_at
 from squorum_tests.sqs.web_subscriber import WebSubscriber, dead_letter, redrive_to, retries
+from squorum_tests.waiting import wait_for
 
 CONCURRENCY = 16
 LARGE = "x" * 250_000
@@ -21,11 +21,9 @@ LONG_RETRY = {"DeliveryPolicy": retries(1, 3600)}
 
 
 @pytest.fixture
-def limited_node(make_node, web):
+def limited_node(serve, web):
     quotas = ("--max-queues-per-account", "1", "--max-stored-mib-per-account", "2")
-    node = make_node(arguments=("--push-allow", web.url, *quotas))
-    node.start()
-    return node
+    return serve("--push-allow", web.url, *quotas)
 
 
 def stored_bytes(node) -> float:
@@ -122,9 +120,8 @@ def test_a_rejected_publish_reaches_no_subscriber(limited_node, route):
     assert len(failing.requests()) == len(accepted)
 
 
-def test_the_backlog_and_the_attempts_survive_a_restart(make_node, web, route):
-    node = make_node(arguments=("--push-allow", web.url))
-    node.start()
+def test_the_backlog_and_the_attempts_survive_a_restart(serve, web, route):
+    node = serve("--push-allow", web.url)
     topic, dead = Topic(sns_at(node.endpoint), "t"), queue_at(node.endpoint, "dead")
     topic.may_send_to(dead)
     policies = {"DeliveryPolicy": retries(2), "RedrivePolicy": redrive_to(dead)}

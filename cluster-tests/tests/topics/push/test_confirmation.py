@@ -5,7 +5,6 @@ import re
 import pytest
 
 from squorum_tests.faults.wall_clock import WallClock
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.queue import refused
@@ -20,6 +19,7 @@ from squorum_tests.sqs.web_subscriber import (
     in_turn,
     redrive_to,
 )
+from squorum_tests.waiting import wait_for
 
 FIELDS = (
     "Type MessageId Token TopicArn Message SubscribeURL Timestamp SignatureVersion Signature "

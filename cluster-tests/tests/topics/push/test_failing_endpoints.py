@@ -4,7 +4,6 @@ import json
 
 import pytest
 
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import (
     HALF_A_RESPONSE,
     HANG,
@@ -23,6 +22,7 @@ from squorum_tests.sqs.web_subscriber import (
     redrive_to,
     retries,
 )
+from squorum_tests.waiting import wait_for
 
 MIB = 1 << 20
 
@@ -157,9 +157,8 @@ def test_a_response_body_that_never_ends_blocks_nothing(topic, hook, dead):
     assert_delivered(hook, dead, attempts=20)
 
 
-def test_large_responses_are_not_kept_in_memory(make_node, web, route):
-    node = make_node(arguments=("--push-allow", web.url))
-    node.start()
+def test_large_responses_are_not_kept_in_memory(serve, web, route):
+    node = serve("--push-allow", web.url)
     topic, dead = Topic(sns_at(node.endpoint), "t"), queue_at(node.endpoint, "dead")
     topic.may_send_to(dead)
     policies = {"DeliveryPolicy": immediate_retries(2), "RedrivePolicy": redrive_to(dead)}

@@ -10,7 +10,6 @@ import pytest
 from botocore.exceptions import BotoCoreError, ClientError
 
 from squorum_tests.nodes.cluster import on_loopback
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.examples import kills_in_turn
 from squorum_tests.programs.web_endpoint import HANG, Response
 from squorum_tests.size import LONG
@@ -24,6 +23,7 @@ from squorum_tests.sqs.web_subscriber import (
     redrive_to,
     retries,
 )
+from squorum_tests.waiting import wait_for
 
 RETRY_SECONDS = 4
 KILLS = 10

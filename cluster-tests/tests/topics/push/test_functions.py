@@ -1,7 +1,6 @@
 """Subscriptions with the protocol `lambda`."""
 
 import json
-import time
 
 import pytest
 
@@ -19,6 +18,7 @@ from squorum_tests.sqs.web_subscriber import (
     retries,
     subscribe,
 )
+from squorum_tests.waiting import wait_for
 
 SIGNED_FIELDS = "Message MessageId Timestamp TopicArn Type"
 ERROR = Response(200, {"errorType": "KeyError"}, {"X-Amz-Function-Error": "Unhandled"})
@@ -45,6 +45,7 @@ def test_a_function_needs_no_confirmation(sns, topic, function):
     assert [notification(it)["Type"] for it in invoked.wait_for(1)] == ["Notification"]
 
 
+@pytest.mark.core
 @pytest.mark.sns("8.30")
 def test_the_event(node, topic, function):
     arn, invoked = function()
@@ -190,11 +191,13 @@ def test_a_backlog_waits_for_a_missing_function_until_it_has_a_dead_letter_queue
     invoked.wait_for(4)
     made.set(RedrivePolicy=redrive_to(dead))
     letters: set[str] = set()
-    deadline = time.monotonic() + 60
-    while len(letters) < 30:
-        assert time.monotonic() < deadline, len(letters)
+
+    def letter_count() -> int:
         received = dead.receive(maximum=10, wait=5, VisibilityTimeout=3600)
-        letters |= {json.loads(it["Body"])["MessageId"] for it in received}
+        letters.update(json.loads(it["Body"])["MessageId"] for it in received)
+        return len(letters)
+
+    wait_for(lambda: letter_count() >= 30)
 
 
 def test_waiting_for_a_missing_function_costs_no_attempt(topic, invoke_function):

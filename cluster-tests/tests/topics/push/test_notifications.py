@@ -12,6 +12,7 @@ def sns_headers(request) -> dict[str, str]:
     return {k.lower(): v for k, v in request.headers.items() if k.lower().startswith("x-amz-sns")}
 
 
+@pytest.mark.core
 @pytest.mark.sns("9.1-4")
 def test_the_request_and_its_headers(web, topic, route):
     made, query = route(), "?a=1&b=%2F+x"
@@ -48,6 +49,7 @@ def test_the_envelope_is_the_one_that_a_queue_receives(topic, queue, subscriber)
     assert request.body.decode() == in_queue.replace(other_link, own_link)
 
 
+@pytest.mark.core
 @pytest.mark.sns("9.1 9.3")
 def test_raw_delivery_sends_only_the_message(topic, subscriber):
     hook = subscriber(**RAW)

@@ -5,15 +5,12 @@ import json
 
 import pytest
 
-from squorum_tests.nodes.cluster import started
-from squorum_tests.nodes.node import Node
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs import client
-from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
+from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, root_of
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow, deny, document
-from squorum_tests.sqs.queue import Queue, code_of, refused
+from squorum_tests.sqs.queue import code_of, create_queue, refused
 from squorum_tests.sqs.topic import SERVICE, Subscription, Topic, envelope_in, follow
 from squorum_tests.sqs.web_subscriber import (
     CONFIRMATION,
@@ -24,6 +21,7 @@ from squorum_tests.sqs.web_subscriber import (
     redrive_to,
     subscribe,
 )
+from squorum_tests.waiting import wait_for
 
 DENIED = "AuthorizationError"
 OTHER = OTHER_ACCOUNTS[0]
@@ -38,23 +36,10 @@ accounts = ["{account}"]
 
 
 @pytest.fixture(scope="module")
-def shared_nodes(tmp_path_factory, web):
-    directory = tmp_path_factory.mktemp("secured")
-    (directory / "squorum.toml").write_text(CONFIGURATION.format(url=web.url, account=OTHER))
-    node = Node(directory, arguments=("--config", str(directory / "squorum.toml")))
-    node.found_closed()
-    with started(node) as nodes:
-        yield nodes
-
-
-@pytest.fixture
-def sqs(node):
-    return client.of_service("sqs", node.endpoint, ROOT)
-
-
-@pytest.fixture
-def sns(node):
-    return client.of_service("sns", node.endpoint, ROOT)
+def shared_nodes(start_closed_for_module, tmp_path_factory, web):
+    file = tmp_path_factory.mktemp("secured") / "squorum.toml"
+    file.write_text(CONFIGURATION.format(url=web.url, account=OTHER))
+    return [start_closed_for_module("--config", str(file))]
 
 
 @pytest.fixture
@@ -70,9 +55,8 @@ def seen_by(node, topic):
 
 
 @pytest.fixture
-def user(node, unique, seen_by):
+def user(iam, unique, seen_by):
     """Returns the topic as seen by a new user with the given policy statements."""
-    iam = client.of_service("iam", node.endpoint, ROOT)
     return lambda *statements: seen_by(new_user(iam, unique(), *statements))
 
 
@@ -157,7 +141,7 @@ def test_only_a_link_that_needs_no_signature_has_a_token(
     assert not has_token(envelope_in(own))
 
     sqs = client.of_service("sqs", node.endpoint, root_of(OTHER))
-    topic.may_send_to(foreign := Queue(sqs, sqs.create_queue(QueueName=own.name)["QueueUrl"]))
+    topic.may_send_to(foreign := create_queue(sqs, own.name))
     topic.subscribe(foreign)
     assert follow(envelope_in(foreign)["SubscribeURL"])[0] == 200
     by_link, signed = subscriber(), WebSubscriber(topic, route())

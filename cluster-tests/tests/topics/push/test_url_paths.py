@@ -5,13 +5,12 @@ import json
 from squorum_tests.backup.repository import Repository
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.commands import run_as_user
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow
-from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.queue import code_of, create_queue
 from squorum_tests.sqs.topic import Topic
 from squorum_tests.sqs.web_subscriber import (
     WebSubscriber,
@@ -20,6 +19,7 @@ from squorum_tests.sqs.web_subscriber import (
     subscribe,
     with_masked_path,
 )
+from squorum_tests.waiting import wait_for
 
 SECRET = "no-line-has-this"
 
@@ -48,7 +48,7 @@ def test_the_path_is_in_no_output_and_no_file(make_node, tmp_path_factory, web):
     keys.use_master_keys(node, "one")
     node.start()
     sqs, sns, iam = (client.of_service(it, node.endpoint, ROOT) for it in ("sqs", "sns", "iam"))
-    topic, dead = Topic(sns, "t"), Queue(sqs, sqs.create_queue(QueueName="dead")["QueueUrl"])
+    topic, dead = Topic(sns, "t"), create_queue(sqs, "dead")
     topic.may_send_to(dead)
     redrive = {"RedrivePolicy": redrive_to(dead)}
     hooks = [WebSubscriber(topic, it, **redrive).confirm() for it in routes]

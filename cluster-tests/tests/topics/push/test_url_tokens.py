@@ -6,7 +6,6 @@ from botocore.exceptions import ClientError
 from squorum_tests.backup.repository import Repository
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.commands import run_as_user
-from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.topic import Topic, sns_at
@@ -16,6 +15,7 @@ from squorum_tests.sqs.web_subscriber import (
     subscribe,
     with_masked_path,
 )
+from squorum_tests.waiting import wait_for
 
 TOKEN = "no-line-has-this"
 
