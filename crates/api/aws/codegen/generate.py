@@ -23,7 +23,7 @@ import botocore.loaders
 import query_services
 
 SERVICE, VERSION = "sqs", "2012-11-05"
-TARGET = pathlib.Path(__file__).resolve().parent.parent / "src"
+TARGET = pathlib.Path(__file__).resolve().parents[2]
 EDITION = "2024"
 
 SIMPLE_QUEUE = "AWS.SimpleQueueService."
@@ -199,7 +199,7 @@ impl<'a> Request<'a> {{
 
 def shapes(model):
     out = [HEADER, "use serde::{Deserialize, Serialize};\n\n"]
-    out.append("use super::Action;\nuse crate::protocol::{DecodeError, parse};\n")
+    out.append("use super::Action;\nuse squorum_aws_protocol::{DecodeError, parse};\n")
     out.append("use crate::shape::{Blob, Integer, List, Map, Text, hidden};\n")
     out.append(request_enum(model))
     for name, shape in model.structures():
@@ -245,7 +245,7 @@ def layout(model, name):
 
 
 def layouts(model):
-    out = [HEADER, "use super::Action;\nuse crate::protocol::query::{Layout, Member};\n"]
+    out = [HEADER, "use super::Action;\nuse squorum_aws_protocol::query::{Layout, Member};\n"]
     for name, shape in model.structures():
         out.append(f"\nstatic {snake(name).upper()}: Layout = Layout::Structure(&[\n")
         for member, target in shape.get("members", {}).items():
@@ -272,10 +272,10 @@ def layouts(model):
     return "".join(out)
 
 
-def enumeration(name, doc, variants, has_list=True):
+def enumeration(name, doc, variants, has_list=True, visibility="pub(crate)"):
     """Returns the source of an enum. `variants` is a list of (variant name, wire name) pairs."""
     out = [f"\n/// {doc}\n#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]\n"]
-    out.append(f"pub(crate) enum {name} {{\n")
+    out.append(f"{visibility} enum {name} {{\n")
     out += [f"    {variant},\n" for variant, _ in variants]
     out.append("}\n\n")
     out.append(f"impl {name} {{\n")
@@ -283,10 +283,13 @@ def enumeration(name, doc, variants, has_list=True):
         out.append(f"    pub(crate) const ALL: [{name}; {len(variants)}] = [\n")
         out += [f"        {name}::{variant},\n" for variant, _ in variants]
         out.append("    ];\n\n")
-    out.append(f"    pub(crate) fn parse(text: &str) -> Option<{name}> {{\n        match text {{\n")
+    out.append(
+        f"    {visibility} fn parse(text: &str) -> Option<{name}> {{\n        match text {{\n"
+    )
     out += [f'            "{text}" => Some({name}::{variant}),\n' for variant, text in variants]
     out.append("            _ => None,\n        }\n    }\n\n")
-    out.append("    pub(crate) const fn as_str(self) -> &'static str {\n        match self {\n")
+    out.append(f"    {visibility} const fn as_str(self) -> &'static str {{\n")
+    out.append("        match self {\n")
     out += [f'            {name}::{variant} => "{text}",\n' for variant, text in variants]
     out.append("        }\n    }\n}\n")
     return "".join(out)
@@ -351,10 +354,10 @@ def formatted(text):
 def main():
     model = Model()
     files = {
-        "sqs/generated/shapes.rs": shapes(model),
-        "sqs/generated/names.rs": names(model),
-        "sqs/generated/error_shape.rs": errors(model),
-        "sqs/generated/layouts.rs": layouts(model),
+        "aws/src/sqs/generated/shapes.rs": shapes(model),
+        "aws/src/sqs/generated/names.rs": names(model),
+        "aws/src/sqs/generated/error_shape.rs": errors(model),
+        "aws/src/sqs/generated/layouts.rs": layouts(model),
     }
     files |= query_services.files(enumeration)
     stale = []

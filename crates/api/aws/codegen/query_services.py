@@ -63,6 +63,9 @@ PATTERNS = {
     r"[\p{L}\p{Z}\p{N}_.:/=+\-@]*": "TagText",
 }
 
+# The crate that implements each service.
+CRATES = {"iam": "aws-control", "sns": "aws", "sts": "aws-control"}
+
 
 def constant(name):
     return re.sub(r"(?<=[a-z0-9])(?=[A-Z])", "_", name).upper()
@@ -76,6 +79,7 @@ class Table:
         self.actions = sorted(actions.split())
         # Whether to generate the `ALL` constant, which STS does not use.
         self.has_list = service != "sts"
+        self.visibility = "pub(crate)" if CRATES[service] == "aws" else "pub"
 
     def members(self, name):
         shape = self.shapes[name]
@@ -133,10 +137,12 @@ class Table:
         )
         helpers = ["Field", "Pattern", "Shape", "list", "map", "optional", "required", "text"]
         used = [name for name in helpers if re.search(rf"\b{name}\b", f"Field {body} {members}")]
-        out.append(f"use crate::protocol::query::model::{{{', '.join(used)}}};\n")
+        out.append(f"use squorum_aws_protocol::query::model::{{{', '.join(used)}}};\n")
         actions = [(action, action) for action in self.actions]
         out.append(
-            enumeration("Action", "An action of this service.", actions, has_list=self.has_list)
+            enumeration(
+                "Action", "An action of this service.", actions, self.has_list, self.visibility
+            )
         )
         out.append("\nimpl Action {\n    /// Returns the parameters that the action accepts.\n")
         out.append("    pub(crate) fn members(self) -> &'static [Field] {\n")
@@ -147,8 +153,8 @@ class Table:
 
 
 def files(enumeration):
-    """Returns the contents of each generated file, keyed by its path relative to `src`."""
+    """Returns the contents of each generated file, keyed by its path relative to `crates/api`."""
     return {
-        f"{service}/generated.rs": Table(service, version, actions).code(enumeration)
-        for (service, version), actions in SERVICES.items()
+        f"{CRATES[key[0]]}/src/{key[0]}/generated.rs": Table(*key, actions).code(enumeration)
+        for key, actions in SERVICES.items()
     }

@@ -4,15 +4,15 @@
 //! authorization step. The request is never executed.
 
 use serde_json::json;
+use squorum_aws_protocol::{Fault, Protocol};
+use squorum_pipeline::Backend;
 use squorum_pipeline::{Explanation, Pipeline, Simulation};
 use squorum_topics::{TopicArn, records};
 use squorum_types::MessageId;
 use thiserror::Error;
 
-use crate::protocol::{Fault, Protocol};
 use crate::sqs::ApiError;
 use crate::{sns, sqs};
-use squorum_pipeline::Backend;
 
 /// An SQS or SNS action whose authorization can be explained.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,11 +3,13 @@
 //! ```text
 //! port                 reads a request and routes it to a service
 //!    │
-//! sqs, sns, lambda,    one folder per service, with its actions, permissions and errors
-//! scheduler, iam, sts
+//! sqs, sns, scheduler  one folder per service, with its actions, permissions and errors
 //!    │
-//! protocol, shape      the AWS JSON 1.0, Query and REST protocols
+//! shape                the types of the members of SQS requests and responses
 //! ```
+//!
+//! The services that handle no messages are in `squorum-aws-control`, and the wire protocols are in
+//! `squorum-aws-protocol`.
 //!
 //! Each service implements the `Operation` trait of `squorum-pipeline`, which authenticates,
 //! authorizes and audits every request. The services access queues, topics and records through the
@@ -26,24 +28,21 @@ mod fake;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
 mod hex;
-mod iam;
-mod lambda;
 mod offload;
 mod port;
 mod protection;
-mod protocol;
 mod resource_policy;
 mod scheduler;
 mod shape;
 mod sns;
 mod sqs;
-mod sts;
+
+pub use squorum_aws_control::lambda::MappingAuthorizer;
+pub use squorum_aws_protocol::ResponseClass;
 
 pub use self::explain::{ExplainError, ExplainedAction};
 pub use self::hex::hex;
-pub use self::lambda::MappingAuthorizer;
 pub use self::port::{ActionCounts, AdminEndpoint, InternalClient, LIMITS, Server, ServerHandle};
-pub use self::protocol::ResponseClass;
 pub use self::scheduler::schedule_denial;
 pub use self::sns::{
     MatchError, TopicCounters, TopicCounts, authorize_redelivery, may_deliver, topic_policy,

@@ -2,6 +2,9 @@
 //!
 //! The SDK supplies credentials, profiles, regions, signing and retries. Its requests use the same
 //! transport as Squorum's own, so certificates are verified in the same way everywhere.
+//!
+//! The node's calls to the SDK return boxed futures. The SDK's large futures are therefore compiled in
+//! this crate, which does not need to be optimized, instead of in each caller.
 
 mod causes;
 pub mod http_client;

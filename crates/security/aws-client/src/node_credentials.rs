@@ -6,6 +6,7 @@ use std::time::{Duration, SystemTime};
 use aws_config::Region;
 use aws_credential_types::Credentials;
 use aws_credential_types::provider::ProvideCredentials;
+use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use tokio::time::{Instant, timeout};
 
@@ -49,7 +50,11 @@ impl NodeCredentials {
 
     /// Returns the credentials, or a description of why they cannot be loaded. `region` is used to
     /// reach STS if a role has to be assumed.
-    pub async fn get(&self, region: &str) -> Result<Credentials, String> {
+    pub fn get<'a>(&'a self, region: &'a str) -> BoxFuture<'a, Result<Credentials, String>> {
+        Box::pin(self.cached_or_loaded(region))
+    }
+
+    async fn cached_or_loaded(&self, region: &str) -> Result<Credentials, String> {
         let loaded = timeout(WAIT_MAX, async {
             let guard = Arc::clone(&self.loading).lock_owned().await;
             if let Some(loaded) = self.cached.lock().clone().filter(Loaded::is_usable) {

@@ -1,5 +1,7 @@
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
+
 use crate::cache::KeyCache;
 use crate::error::excerpt;
 use crate::settings::provider_name;
@@ -42,7 +44,18 @@ impl Verifier {
         Ok(())
     }
 
-    pub async fn verify(&self, token: &str, now_seconds: u64) -> Result<WebIdentity, TokenError> {
+    /// Returns the identity that a token proves.
+    ///
+    /// The future is boxed so that it is compiled in this crate instead of in each caller.
+    pub fn verify<'a>(
+        &'a self,
+        token: &'a str,
+        now_seconds: u64,
+    ) -> BoxFuture<'a, Result<WebIdentity, TokenError>> {
+        Box::pin(self.identify(token, now_seconds))
+    }
+
+    async fn identify(&self, token: &str, now_seconds: u64) -> Result<WebIdentity, TokenError> {
         let token = Token::parse(token)?;
         // The `iss` claim of Kubernetes arrives with its keys, so `KeySet::verify` compares it.
         let found = self.find(Some(&token.issuer)).or_else(|| self.find(None));

@@ -1,10 +1,10 @@
 #![allow(clippy::expect_used, reason = "only used in tests")]
 
+use squorum_aws_control::{iam, sts};
 use squorum_identities::{enable_authentication, prepare};
 use squorum_sigv4::{Credentials, sign};
 
 use super::FuzzHarness;
-use crate::{iam, sts};
 
 /// Maximum number of requests to send for one fuzz input. Each line of the input is a request.
 const LINES_MAX: usize = 16;

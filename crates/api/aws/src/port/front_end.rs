@@ -8,6 +8,9 @@ use std::task::Poll;
 
 use bytes::Bytes;
 use http::uri::Authority;
+use squorum_aws_control::{iam, lambda, sts};
+use squorum_aws_protocol::{Protocol, Response, protocol_of};
+use squorum_pipeline::Backend;
 use squorum_pipeline::{
     AccessError, Action, Authentication, Call, Category, Permission, Pipeline, Port, Request,
     Served, Signature,
@@ -19,11 +22,9 @@ use super::other_services;
 use super::route::{Route, is_for_scheduler};
 use crate::hex::uuid;
 use crate::offload::Offload;
-use crate::protocol::{Protocol, Response, protocol_of};
 use crate::sns::Sns;
 use crate::sqs::{ApiError, MissingQueue};
-use crate::{iam, lambda, scheduler, sns, sqs, sts};
-use squorum_pipeline::Backend;
+use crate::{scheduler, sns, sqs};
 
 /// Maximum length of a `Host` header that we will copy into queue URLs. This allows for the longest
 /// DNS name plus a port. A limit is needed because a single response can contain 1,000 URLs.
@@ -339,14 +340,12 @@ impl Port for Exchange<'_> {
                 call.run(operation).await
             }
             Route::Iam(action, format, parameters) => {
-                call.run(iam::Operation::new(action, format, parameters))
-                    .await
+                iam::serve(call, action, format, parameters).await
             }
             Route::Sts(action, format, parameters) => {
-                call.run(sts::Operation::new(action, format, parameters))
-                    .await
+                sts::serve(call, action, format, parameters).await
             }
-            Route::Lambda(route) => Box::pin(call.run(lambda::Operation::new(route, body))).await,
+            Route::Lambda(route) => lambda::serve(call, route, body).await,
             Route::Scheduler(route) => {
                 Box::pin(call.run(scheduler::Operation::new(route, body, base_url))).await
             }

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use http::request::Parts;
 use http::{HeaderName, HeaderValue, Method, StatusCode};
 
-use crate::protocol::{Protocol, Response, protocol_of};
+use squorum_aws_protocol::{Protocol, Response, protocol_of};
 
 type Readiness = Pin<Box<dyn Future<Output = bool> + Send>>;
 

@@ -10,6 +10,9 @@ use std::sync::Arc;
 use bytes::Bytes;
 use http::header::AUTHORIZATION;
 use http::{HeaderValue, StatusCode};
+use squorum_aws_control::{iam, lambda};
+use squorum_aws_protocol::{Response, protocol_of};
+use squorum_pipeline::Backend;
 use squorum_pipeline::{
     AccessError, Action, Authentication, Call, Category, Permission, Pipeline, Port, Request,
     Served, Signature,
@@ -18,11 +21,9 @@ use squorum_types::{AccountId, MessageId, Region};
 
 use super::route::Route;
 use crate::hex::uuid;
-use crate::protocol::{Response, protocol_of};
 use crate::sns::Sns;
 use crate::sqs::{ApiError, MissingQueue};
-use crate::{iam, lambda, scheduler, sns, sqs};
-use squorum_pipeline::Backend;
+use crate::{scheduler, sns, sqs};
 
 /// A client that acts as the root user of one account, and to which no policy applies.
 pub struct InternalClient {
@@ -134,15 +135,13 @@ impl Port for Exchange<'_> {
                 ))
                 .await
             }
-            Ok(Route::Lambda(route)) => {
-                Box::pin(call.run(lambda::Operation::new(route, body))).await
-            }
+            Ok(Route::Lambda(route)) => lambda::serve(call, route, body).await,
             Ok(Route::Scheduler(route)) => {
                 let operation = scheduler::Operation::new(route, body, base_url).declared();
                 Box::pin(call.run(operation)).await
             }
             Ok(Route::Iam(action, format, parameters)) => match call.act_as_root().await {
-                Ok(()) => Box::pin(call.run(iam::Operation::new(action, format, parameters))).await,
+                Ok(()) => iam::serve(call, action, format, parameters).await,
                 Err(error) => call.respond(self.reject(error)),
             },
             Ok(_) => call.respond(Response::unknown_operation()),

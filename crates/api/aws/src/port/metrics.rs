@@ -6,11 +6,11 @@
 
 use std::sync::Arc;
 
+use squorum_aws_protocol::ResponseClass;
 use squorum_types::measure::{Counter, DurationCounts, DurationHistogram};
 use tokio::time::Instant;
 
 use super::route::Route;
-use crate::protocol::ResponseClass;
 use crate::sqs::Action;
 use crate::{scheduler, sns};
 

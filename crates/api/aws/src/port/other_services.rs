@@ -8,10 +8,11 @@ use http::HeaderValue;
 use http::header::CONTENT_TYPE;
 use http::request::Parts;
 use serde_json::json;
+use squorum_aws_control::{iam, lambda, sts};
+use squorum_aws_protocol::{Fault, Protocol, Response, ResponseClass, protocol_of};
 
 use super::route::Route;
-use crate::protocol::{Fault, Protocol, Response, ResponseClass, protocol_of};
-use crate::{iam, lambda, scheduler, sns, sqs, sts};
+use crate::{scheduler, sns, sqs};
 
 pub(super) const CBOR: &str = "application/cbor";
 pub(super) const PROVIDED: [&str; 6] = [

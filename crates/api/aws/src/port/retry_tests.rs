@@ -2,6 +2,9 @@
 
 #![allow(clippy::unwrap_used)]
 
+use squorum_aws_control::iam::IamError;
+use squorum_aws_control::lambda::LambdaError;
+use squorum_aws_protocol::Fault;
 use squorum_http::RequestBodyError;
 use squorum_pipeline::AccessError;
 use squorum_records::{ChangeError, RecordError};
@@ -10,9 +13,6 @@ use squorum_types::service::{KeyDenial, MessageError, QuotaError, ServiceError};
 use squorum_types::{AccountId, QueueName};
 
 use super::server::body_error;
-use crate::iam::IamError;
-use crate::lambda::LambdaError;
-use crate::protocol::Fault;
 use crate::scheduler::SchedulerError;
 use crate::sns::SnsError;
 use crate::sqs::ApiError;

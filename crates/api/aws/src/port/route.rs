@@ -2,13 +2,13 @@
 
 use bytes::Bytes;
 use http::request::Parts;
+use squorum_aws_control::{iam, lambda, sts};
+use squorum_aws_protocol::query::{Parameters, ResponseFormat};
+use squorum_aws_protocol::{Protocol, Response, protocol_of};
 
 use super::other_services::PROVIDED;
-use crate::iam::IamError;
-use crate::protocol::query::{Parameters, ResponseFormat};
-use crate::protocol::{Protocol, Response, protocol_of};
 use crate::sqs::ApiError;
-use crate::{iam, lambda, scheduler, sns, sqs, sts};
+use crate::{scheduler, sns, sqs};
 
 #[derive(Debug)]
 pub(super) enum Route {
@@ -60,7 +60,7 @@ impl Route {
             version => version,
         };
         let unknown = |version, namespace| {
-            let fault = IamError::unknown_action(name, version).fault();
+            let fault = iam::IamError::unknown_action(name, version).fault();
             Box::new(format.error_response(namespace, &fault, request_id))
         };
         match version {

@@ -11,6 +11,7 @@ use http::request::Parts;
 use http::{Extensions, HeaderName, HeaderValue, Request, Response, StatusCode};
 use hyper::body::Incoming;
 use squorum_aws_client::http_client::spelled_headers;
+use squorum_aws_protocol::{self as protocol, BODY_BYTES_MAX, protocol_of};
 use squorum_http::{
     BindError, Connection, Handler, Ingress, LimitCounts, Limits, RequestBodyError, ResponseBody,
 };
@@ -27,7 +28,6 @@ use super::front_end::{ConnectionInfo, Entry, FrontEnd};
 use super::health::HealthCheck;
 use super::metrics::{ActionCounts, PendingRequest, RequestMetrics};
 use super::other_services;
-use crate::protocol::{self, BODY_BYTES_MAX, protocol_of};
 use crate::scheduler::RoleTargets;
 use crate::sns::{MatchError, Sns, TopicCounters};
 use crate::sqs::{Action, ApiError, action_of, attempt};

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde_json::{Value, json};
+use squorum_aws_protocol::query::model::elements;
+use squorum_aws_protocol::rest::without_nulls;
 use squorum_pipeline::{AccessError, Call};
 use squorum_proto::schedule::Group;
 use squorum_schedules::groups::{self, Tags};
@@ -16,8 +18,6 @@ use super::error::invalid;
 use super::model::RESULTS_MAX;
 use super::operation::Target;
 use super::{Action, SchedulerError, role};
-use crate::protocol::query::model::elements;
-use crate::protocol::rest::without_nulls;
 
 type ActionResult = Result<Value, SchedulerError>;
 

@@ -1,6 +1,7 @@
 //! Converts between the JSON of the API and the stored definition of a schedule.
 
 use serde_json::{Value, json};
+use squorum_aws_protocol::rest::without_nulls;
 use squorum_proto::schedule::{Definition, Schedule, Target};
 use squorum_schedules::{Run, ScheduleArn};
 use squorum_types::{MessageId, QueueArn, Timestamp};
@@ -9,7 +10,6 @@ use super::SchedulerError;
 use super::error::invalid;
 use super::message::{self, Destination};
 use super::model::{AGE_SECONDS_MAX, RETRIES_MAX, TARGET};
-use crate::protocol::rest::without_nulls;
 use crate::sqs::is_identifier;
 
 pub(super) const INPUT_BYTES_MAX: usize = 256 * 1024;

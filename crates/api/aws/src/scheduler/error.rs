@@ -8,7 +8,7 @@ use squorum_schedules::ScheduleError;
 use squorum_types::service::{KeyDenial, QuotaError, ServiceError};
 use thiserror::Error;
 
-use crate::protocol::{Fault, Response, echo, rest};
+use squorum_aws_protocol::{Fault, Response, echo, rest};
 
 const INVALID_INPUT: &str = "The Input is not valid for the target.";
 

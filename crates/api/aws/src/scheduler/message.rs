@@ -3,6 +3,7 @@
 
 use bytes::Bytes;
 use serde_json::{Map, json};
+use squorum_aws_protocol::parse;
 use squorum_proto::schedule::Failure;
 use squorum_schedules::{Run, format_utc};
 use squorum_topics::TopicArn;
@@ -12,7 +13,6 @@ use thiserror::Error;
 
 use super::SchedulerError;
 use super::error::invalid;
-use crate::protocol::parse;
 use crate::sns::{ScheduledPublish, SnsError};
 use crate::sqs::{
     ApiError, OutgoingMessage, QueueAddress, SendMessageRequest, has_only_valid_characters,

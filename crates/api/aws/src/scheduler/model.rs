@@ -1,7 +1,8 @@
 //! The members of each request and their constraints, from the AWS service model.
 
+use squorum_aws_protocol::query::model::{Field, Pattern, Shape, list, optional, required, text};
+
 use super::Action;
-use crate::protocol::query::model::{Field, Pattern, Shape, list, optional, required, text};
 
 pub(super) const RETRIES_MAX: i64 = 185;
 pub(super) const AGE_SECONDS_MAX: i64 = 86_400;

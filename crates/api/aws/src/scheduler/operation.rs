@@ -3,6 +3,8 @@
 use bytes::Bytes;
 use serde_json::Value;
 use squorum_audit::HIDDEN;
+use squorum_aws_protocol::query::model::{elements, read_json, tag_condition_keys};
+use squorum_aws_protocol::{Response, rest};
 use squorum_pipeline::{AccessRequest, Call, Requirement, Resource};
 use squorum_schedules::groups::{self, Tags};
 use squorum_schedules::{DEFAULT_GROUP, GroupArn, ScheduleError};
@@ -11,8 +13,6 @@ use squorum_types::service::Authorized;
 use super::actions::{self, Context};
 use super::error::invalid;
 use super::{Action, Route, SchedulerError, definition, model};
-use crate::protocol::query::model::{elements, read_json, tag_condition_keys};
-use crate::protocol::{Response, rest};
 
 /// Maximum size of a request body. A JSON escape sequence takes six bytes for one byte of the input.
 const BODY_BYTES_MAX: usize = 7 * definition::INPUT_BYTES_MAX;

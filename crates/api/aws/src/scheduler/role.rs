@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use squorum_aws_control::iam::find_role;
 use squorum_identities::{CredentialError, role_principal};
 use squorum_pipeline::{AccessError, AccessRequest, Backend, Call, Resource};
 use squorum_policy::{Identity, Policy, Principal};
@@ -11,7 +12,6 @@ use squorum_types::AccountId;
 
 use super::SchedulerError;
 use super::error::invalid;
-use crate::iam::trust;
 
 pub(super) const ASSUME: &str = "sts:AssumeRole";
 const UNTRUSTED: &str =
@@ -33,7 +33,7 @@ impl Role {
         account: &AccountId,
         arn: &str,
     ) -> Result<Option<Role>, AccessError> {
-        let Some((role, trust_policy)) = trust::find_role(backend, account, arn)? else {
+        let Some((role, trust_policy)) = find_role(backend, account, arn)? else {
             return Ok(None);
         };
         match role_principal(backend, &role.entity.unwrap_or_default(), SESSION) {

@@ -2,12 +2,12 @@
 
 use http::request::Parts;
 use serde_json::Value;
+use squorum_aws_protocol::Response;
+use squorum_aws_protocol::rest::{Query, decode};
 use squorum_pipeline::{Category, Permission, Signature};
 use squorum_sigv4::is_normal_path;
 
 use super::{SERVICE, SchedulerError};
-use crate::protocol::Response;
-use crate::protocol::rest::{Query, decode};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Action {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use parking_lot::Mutex;
+use squorum_aws_protocol::{Fault, ResponseClass};
 use squorum_identities::{Access, AccessState};
 use squorum_pipeline::{AccessError, Backend, Background, Pipeline, Resource};
 use squorum_policy::Principal;
@@ -17,7 +18,6 @@ use squorum_types::{AccountId, Caller, QueueArn};
 
 use super::message::{self, Message, MessageError};
 use super::role::{self, Role};
-use crate::protocol::{Fault, ResponseClass};
 use crate::sns::{Publisher, ScheduledPublish, Sns, SnsError};
 use crate::sqs::ApiError;
 

@@ -7,7 +7,7 @@ use std::fmt;
 
 use serde::de::{self, Deserialize, Deserializer, MapAccess, SeqAccess, Unexpected, Visitor};
 
-use crate::protocol::truncate;
+use squorum_aws_protocol::truncate;
 
 /// An element of a list or a value of a map.
 pub(super) struct Element<T>(pub(super) T);

@@ -3,6 +3,7 @@
 use http::request::Parts;
 use http::{HeaderValue, Method};
 use serde_json::Value;
+use squorum_aws_protocol::Response;
 use squorum_identities::cluster_keys::{self, KeyPurpose};
 use squorum_pipeline::{
     AccessRequest, Action, Call, Category, Operation, Permission, Resource, Signature,
@@ -12,7 +13,6 @@ use squorum_types::service::Authorized;
 
 use super::error::SnsError;
 use super::{SERVICE, xml};
-use crate::protocol::Response;
 
 const PEM: HeaderValue = HeaderValue::from_static("text/plain");
 

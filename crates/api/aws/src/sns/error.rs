@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 
+use squorum_aws_protocol::{Fault, ResponseClass, echo};
 use squorum_identities::named_principals::BindError;
 use squorum_pipeline::AccessError;
 use squorum_records::{ChangeError, RecordError};
@@ -10,7 +11,6 @@ use squorum_types::service::{KeyDenial, QuotaError, ServiceError};
 use thiserror::Error;
 
 use crate::offload::OffloadError;
-use crate::protocol::{Fault, ResponseClass, echo};
 
 #[derive(Clone, Debug, Error)]
 pub(crate) enum SnsError {

@@ -1,6 +1,8 @@
 //! Connects SNS to the request pipeline.
 
 use serde_json::Value;
+use squorum_aws_protocol::Response;
+use squorum_aws_protocol::query::{Parameters, model};
 use squorum_functions::mask_secrets;
 use squorum_pipeline::{AccessRequest, Call, Category};
 use squorum_types::service::Authorized;
@@ -9,8 +11,6 @@ use super::error::{SnsError, invalid};
 use super::target::Target;
 use super::xml::{self, ResultElements};
 use super::{Action, Context, Sns, actions};
-use crate::protocol::Response;
-use crate::protocol::query::{Parameters, model};
 
 pub(crate) struct Operation<'r> {
     action: Action,

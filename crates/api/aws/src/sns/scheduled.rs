@@ -1,6 +1,7 @@
 //! Builds the message that a schedule publishes to a topic.
 
 use serde::Deserialize;
+use squorum_aws_protocol::parse;
 use squorum_pipeline::{AccessError, Resource};
 use squorum_records::Record;
 use squorum_topics::{Publish, TopicArn};
@@ -13,7 +14,6 @@ use super::error::{SnsError, invalid};
 use super::target::KIND;
 use super::topic::Topic;
 use super::validation::message::MessageInput;
-use crate::protocol::parse;
 
 #[derive(Clone, Debug)]
 pub(crate) struct ScheduledPublish {

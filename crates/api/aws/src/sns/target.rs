@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use serde_json::Value;
+use squorum_aws_protocol::query::model;
+use squorum_aws_protocol::truncate;
 use squorum_functions::EndpointUrl;
 use squorum_identities::is_same_secret;
 use squorum_pipeline::{AccessRequest, Call, ConditionKeys, Requirement, Resource};
@@ -19,8 +21,6 @@ use super::catalog::ParsedTopic;
 use super::declarations::Scope;
 use super::error::{SnsError, invalid};
 use super::topic::Topic;
-use crate::protocol::query::model;
-use crate::protocol::truncate;
 
 pub(super) const KIND: &str = "AWS::SNS::Topic";
 const ARN_PARTS: usize = 6;

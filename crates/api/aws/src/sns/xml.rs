@@ -3,11 +3,11 @@
 
 use http::HeaderValue;
 use serde_json::{Map, Value};
+use squorum_aws_protocol::Response;
+use squorum_aws_protocol::query::escape;
 
 use super::Action;
 use super::error::SnsError;
-use crate::protocol::Response;
-use crate::protocol::query::escape;
 
 const NAMESPACE: &str = "http://sns.amazonaws.com/doc/2010-03-31/";
 const UNKNOWN_ACTION_NAMESPACE: &str = "http://webservices.amazon.com/AWSFault/2005-15-09";

@@ -9,10 +9,10 @@
 use http::request::Parts;
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
+use squorum_aws_protocol::parse;
 use squorum_pipeline::Category;
 use squorum_types::{Attempt, Caller};
 
-use crate::protocol::parse;
 use crate::shape::Text;
 use crate::sqs::generated::Action;
 use crate::sqs::validation::QueueAddress;

@@ -3,12 +3,14 @@
 
 use std::borrow::Cow;
 
+use squorum_aws_protocol::{
+    DecodeError, EncodeError, Fault, Protocol, Response, ResponseClass, echo,
+};
 use squorum_pipeline::AccessError;
 use squorum_types::limits::{PERMISSION_ACCOUNTS_MAX, POLICY_STATEMENTS_MAX};
 use squorum_types::service::{KeyDenial, MessageError, QuotaError, ServiceError};
 use squorum_types::{AttributeConflict, PermissionError, QueueName, RedriveError};
 
-use crate::protocol::{DecodeError, EncodeError, Fault, Protocol, Response, ResponseClass, echo};
 use crate::sqs::generated::ErrorShape;
 use crate::sqs::message_attributes::{DELIVER_AT, MessageAttributeError};
 use crate::sqs::validation::format_redrive_for_error;

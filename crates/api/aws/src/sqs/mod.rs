@@ -30,6 +30,8 @@ mod request;
 mod target;
 mod validation;
 
+use squorum_aws_protocol::query::Namespace;
+
 pub(crate) use self::actions::placeholder_task_handle;
 pub(crate) use self::auto_create::MissingQueue;
 pub(crate) use self::error::ApiError;
@@ -40,7 +42,6 @@ pub(crate) use self::request::{action_of, from_query};
 pub(crate) use self::validation::{
     OutgoingMessage, QueueAddress, has_only_valid_characters, is_identifier, parse_policy,
 };
-use crate::protocol::query::Namespace;
 
 /// The service name in the credential scope of a SigV4 signature.
 pub(crate) const SERVICE: &str = "sqs";

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use serde_json::Value;
+use squorum_aws_protocol::{Protocol, Response};
 use squorum_pipeline::{AccessRequest, Call};
 use squorum_types::service::Authorized;
 
@@ -11,7 +12,6 @@ use super::error::ApiError;
 use super::generated::{Action, Request};
 use super::target::Target;
 use super::{NAMESPACE, actions};
-use crate::protocol::{Protocol, Response};
 
 pub(crate) struct Operation<'r> {
     action: Action,

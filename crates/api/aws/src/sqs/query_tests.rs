@@ -3,9 +3,9 @@
 #![allow(clippy::unwrap_used)]
 
 use serde_json::{Value, json};
+use squorum_aws_protocol::query::{Layout, Parameters, ResponseFormat, escape, to_json};
 
 use super::{Action, ApiError, NAMESPACE};
-use crate::protocol::query::{Layout, Parameters, ResponseFormat, escape, to_json};
 
 fn respond(format: ResponseFormat, action: &str, result: Option<(&Layout, &Value)>) -> String {
     let response = format.respond(NAMESPACE, action, result, "id");

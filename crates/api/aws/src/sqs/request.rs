@@ -2,12 +2,12 @@
 
 use bytes::Bytes;
 use http::request::Parts;
+use squorum_aws_protocol::query::{Parameters, to_json};
+use squorum_aws_protocol::{BODY_BYTES_MAX, echo};
 
 use super::error::ApiError;
 use super::generated::Action;
 use super::validation::QueueAddress;
-use crate::protocol::query::{Parameters, to_json};
-use crate::protocol::{BODY_BYTES_MAX, echo};
 
 const TARGET_PREFIX: &str = "AmazonSQS.";
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use squorum_aws_protocol::truncate;
 use squorum_pipeline::{AccessRequest, Call, Requirement, Resource};
 use squorum_types::service::{Effect, QueueInfo, ServiceError};
 use squorum_types::{AccountId, QueueName};
@@ -10,7 +11,6 @@ use super::actions::{SOURCE_ARN, TaskHandle, check_start_move, parse_arn, requir
 use super::error::ApiError;
 use super::generated::{Action, Request};
 use super::validation::{QueueAddress, check_tasks_listed};
-use crate::protocol::truncate;
 use crate::shape::{List, Map, Text};
 
 #[derive(Debug)]

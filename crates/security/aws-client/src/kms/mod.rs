@@ -99,12 +99,16 @@ impl Kms {
     /// The new key is checked with a `Decrypt` call before it is returned. Without this check, a
     /// node that is only allowed to call `GenerateDataKey` would store data that it cannot read
     /// after a restart.
-    pub async fn generate(&self, key_id: &str, cluster: &str) -> Result<GeneratedKey, KmsError> {
+    pub fn generate<'a>(
+        &'a self,
+        key_id: &'a str,
+        cluster: &'a str,
+    ) -> KmsFuture<'a, GeneratedKey> {
         let connection = match &self.backend {
             Backend::Remote(connection) => connection,
-            Backend::InProcess(kms) => return kms.generate(key_id, cluster).await,
+            Backend::InProcess(kms) => return kms.generate(key_id, cluster),
         };
-        let generated = self.call(connection, |client| async move {
+        let generated = self.call(connection, move |client| async move {
             let request = client
                 .generate_data_key()
                 .key_id(key_id)
@@ -115,23 +119,29 @@ impl Kms {
             let wrapped = wrapped.ok_or_else(|| Failure::malformed("CiphertextBlob is missing"))?;
             Ok((plaintext_key(response.plaintext)?, wrapped))
         });
-        let (key, wrapped) = Box::pin(generated).await?;
-        let plaintext = self.decrypt(&wrapped, cluster).await?;
-        if plaintext.key != key {
-            let reason = "the key that the KMS returned from Decrypt does not match the key from \
+        Box::pin(async move {
+            let (key, wrapped) = Box::pin(generated).await?;
+            let plaintext = self.decrypt(&wrapped, cluster).await?;
+            if plaintext.key != key {
+                let reason = "the key that the KMS returned from Decrypt does not match the key from \
                  GenerateDataKey";
-            return Err(KmsError::Unavailable(reason.to_owned()));
-        }
-        Ok(GeneratedKey { plaintext, wrapped })
+                return Err(KmsError::Unavailable(reason.to_owned()));
+            }
+            Ok(GeneratedKey { plaintext, wrapped })
+        })
     }
 
     /// Decrypts a wrapped data key.
-    pub async fn decrypt(&self, wrapped: &[u8], cluster: &str) -> Result<DecryptedKey, KmsError> {
+    pub fn decrypt<'a>(
+        &'a self,
+        wrapped: &'a [u8],
+        cluster: &'a str,
+    ) -> KmsFuture<'a, DecryptedKey> {
         let connection = match &self.backend {
             Backend::Remote(connection) => connection,
-            Backend::InProcess(kms) => return kms.decrypt(wrapped, cluster).await,
+            Backend::InProcess(kms) => return kms.decrypt(wrapped, cluster),
         };
-        let decrypted = self.call(connection, |client| async move {
+        let decrypted = self.call(connection, move |client| async move {
             let request = client
                 .decrypt()
                 .ciphertext_blob(Blob::new(wrapped))
@@ -142,7 +152,7 @@ impl Kms {
                 kms_key_arn: response.key_id,
             })
         });
-        Box::pin(decrypted).await
+        Box::pin(decrypted)
     }
 
     /// Returns the error message if the most recent call failed with a transient error, or `None`

@@ -45,7 +45,11 @@ pub fn read_bytes(file: &File) -> io::Result<Zeroizing<Vec<u8>>> {
 /// Invalid sequences are replaced with U+FFFD, so that a comment in a legacy encoding does not
 /// cause an error. Callers must reject that character in the values that they use.
 pub fn decode(bytes: &[u8]) -> Zeroizing<String> {
-    let decoded = Zeroizing::new(encoding_rs::UTF_8.decode(bytes).0.into_owned());
+    let decoded = Zeroizing::new(match bytes {
+        [0xff, 0xfe, rest @ ..] => String::from_utf16le_lossy(rest),
+        [0xfe, 0xff, rest @ ..] => String::from_utf16be_lossy(rest),
+        _ => String::from_utf8_lossy(bytes).into_owned(),
+    });
     let mut text = Zeroizing::new(String::with_capacity(decoded.len()));
     let content = decoded.trim_end_matches(['\0', END_OF_FILE_MARK]);
     if !content.contains('\r') && !content.contains(BYTE_ORDER_MARK) {

@@ -16,6 +16,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use squorum_audit::AuditLog;
+use squorum_aws_control::{iam, sts};
 use squorum_identities::{Identities, enable_authentication, prepare};
 use squorum_pipeline::Pipeline;
 use squorum_sigv4::{Credentials, sign};
@@ -23,7 +24,6 @@ use squorum_types::AccountId;
 
 use super::FrontEnd;
 use crate::fake::{CounterEntropy, Fake};
-use crate::{iam, sts};
 
 const NOW_MS: u64 = 1_767_323_045_000;
 
@@ -67,7 +67,11 @@ impl Account {
         }
     }
 
-    async fn respond(&self, credentials: &Credentials, form: &str) -> crate::protocol::Response {
+    async fn respond(
+        &self,
+        credentials: &Credentials,
+        form: &str,
+    ) -> squorum_aws_protocol::Response {
         let (service, body) = match form.contains(sts::VERSION) {
             true => (sts::SERVICE, form.to_owned()),
             false => (iam::SERVICE, format!("Version={}&{form}", iam::VERSION)),

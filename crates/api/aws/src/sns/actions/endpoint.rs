@@ -1,14 +1,14 @@
 //! Validates the endpoint of a new subscription, and checks that the node may call it.
 
+use squorum_aws_control::lambda;
 use squorum_functions::{EndpointError, EndpointUrl, FunctionArn};
+use squorum_pipeline::Backend;
 use squorum_proto::topic::Protocol;
 use squorum_topics::TopicArn;
 use squorum_types::QueueArn;
 
-use crate::lambda;
 use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
-use squorum_pipeline::Backend;
 
 /// The protocols that Amazon SNS supports and Squorum does not.
 const UNSUPPORTED: [&str; 5] = ["application", "email", "email-json", "firehose", "sms"];

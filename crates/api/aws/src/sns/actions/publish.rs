@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde::Deserialize;
+use squorum_aws_protocol::echo;
 use squorum_types::limits::{BATCH_ENTRIES_MAX, BATCH_ENTRY_ID_BYTES_MAX};
 use squorum_types::service::Authorized;
 use squorum_types::service::SentMessage;
 
 use super::ActionResult;
-use crate::protocol::echo;
 use crate::sns::Context;
 use crate::sns::catalog::ParsedTopic;
 use crate::sns::error::{SnsError, invalid};

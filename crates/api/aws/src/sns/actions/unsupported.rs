@@ -1,8 +1,9 @@
 //! Stubs for SMS and mobile push, which Squorum does not support. The responses match what AWS
 //! returns for an account that uses neither feature.
 
+use squorum_aws_protocol::echo;
+
 use super::ActionResult;
-use crate::protocol::echo;
 use crate::sns::Action;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::xml::{list, map, text};

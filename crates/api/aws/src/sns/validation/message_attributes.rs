@@ -7,11 +7,11 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use serde::Deserialize;
+use squorum_aws_protocol::echo;
 use squorum_proto::topic::NotificationAttribute;
 use squorum_types::Timestamp;
 use squorum_types::limits::{MESSAGE_ATTRIBUTE_NAME_BYTES_MAX, MESSAGE_ATTRIBUTES_MAX};
 
-use crate::protocol::echo;
 use crate::sns::error::SnsError;
 use crate::sqs::message_attributes::{
     Number, NumberError, deliver_at_of, digest_attributes, encode_normalized,

@@ -1,11 +1,11 @@
 //! Validation of subscription attributes.
 
+use squorum_aws_protocol::echo;
 use squorum_proto::topic::{Protocol, Subscription};
 use squorum_topics::{FilterPolicy, TopicArn, records};
 use squorum_types::{QueueArn, QueueName};
 
 use super::{boolean, check_length, delivery_policy, json};
-use crate::protocol::echo;
 use crate::sns::error::{SnsError, invalid};
 
 /// Maximum size of a filter policy, excluding whitespace. The policy and all other fields must fit

@@ -2,11 +2,11 @@
 
 use std::ops::RangeInclusive;
 
+use squorum_aws_protocol::echo;
 use squorum_topics::TopicArn;
 use squorum_types::limits::MAXIMUM_MESSAGE_BYTES;
 
 use super::{boolean, check_length, delivery_policy, policy};
-use crate::protocol::echo;
 use crate::resource_policy;
 use crate::sns::error::{SnsError, invalid};
 

@@ -1,8 +1,8 @@
+use squorum_aws_protocol::Response;
 use squorum_types::service::MoveTask;
 
 use super::move_task::TaskHandle;
 use super::required;
-use crate::protocol::Response;
 use crate::shape::Integer;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;

@@ -1,7 +1,7 @@
+use squorum_aws_protocol::Response;
 use squorum_types::service::ChangeVisibilityEntry;
 
 use super::{required, single};
-use crate::protocol::Response;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::ChangeMessageVisibilityRequest;

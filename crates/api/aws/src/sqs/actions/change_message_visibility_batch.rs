@@ -1,7 +1,7 @@
+use squorum_aws_protocol::Response;
 use squorum_types::service::ChangeVisibilityEntry;
 
 use super::{expect_count, failed};
-use crate::protocol::Response;
 use crate::shape::Text;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;

@@ -1,12 +1,12 @@
 use std::sync::Arc;
 
+use squorum_aws_protocol::Response;
 use squorum_types::Caller;
 use squorum_types::service::Authorized;
 use squorum_types::service::{CreateQueue, NewResource, QueueInfo, ServiceError};
 
 use super::required;
 use crate::protection::rejects_kms_key;
-use crate::protocol::Response;
 use crate::resource_policy::are_equivalent;
 use crate::sqs::authorize::Source;
 use crate::sqs::context::Context;

@@ -1,5 +1,6 @@
+use squorum_aws_protocol::Response;
+
 use super::{expect_count, failed};
-use crate::protocol::Response;
 use crate::shape::Text;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;

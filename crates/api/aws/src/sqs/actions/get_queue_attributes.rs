@@ -1,9 +1,9 @@
+use squorum_aws_protocol::Response;
 use squorum_identities::named_principals::effective_for_queue;
 use squorum_pipeline::AccessError;
 use squorum_types::service::{QueueCounters, QueueDescription};
 use squorum_types::{DeduplicationScope, FifoThroughputLimit, QueueAttributes, RedrivePolicy};
 
-use crate::protocol::Response;
 use crate::resource_policy;
 use crate::shape::{List, Text};
 use crate::sqs::context::{Context, Queue};

@@ -1,5 +1,6 @@
+use squorum_aws_protocol::Response;
+
 use super::paging::Paging;
-use crate::protocol::Response;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{ListDeadLetterSourceQueuesRequest, ListDeadLetterSourceQueuesResult};

@@ -1,7 +1,7 @@
+use squorum_aws_protocol::Response;
 use squorum_types::service::{Authorized, ListQueues};
 
 use super::paging::Paging;
-use crate::protocol::Response;
 use crate::shape::Text;
 use crate::sqs::context::Context;
 use crate::sqs::error::ApiError;

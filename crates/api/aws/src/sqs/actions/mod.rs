@@ -26,6 +26,7 @@ mod start_message_move_task;
 mod tag_queue;
 mod untag_queue;
 
+use squorum_aws_protocol::Response;
 use squorum_types::service::{Authorized, Effect};
 
 pub(crate) use self::move_task::placeholder_task_handle;
@@ -35,7 +36,6 @@ use super::context::Context;
 use super::error::ApiError;
 use super::generated::{BatchResultErrorEntry, Request};
 use super::target::Target;
-use crate::protocol::Response;
 use crate::shape::Text;
 
 /// Dispatches an authorized request to its handler.

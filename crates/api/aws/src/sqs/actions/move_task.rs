@@ -3,9 +3,9 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
+use squorum_aws_protocol::truncate;
 use squorum_types::{MessageId, QueueArn};
 
-use crate::protocol::truncate;
 use crate::sqs::error::ApiError;
 
 pub(in crate::sqs) const SOURCE_ARN: &str = "SourceArn";

@@ -1,4 +1,5 @@
-use crate::protocol::Response;
+use squorum_aws_protocol::Response;
+
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 

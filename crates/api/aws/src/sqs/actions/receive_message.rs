@@ -4,9 +4,9 @@ use squorum_types::controls::Rate;
 use squorum_types::service::{Delivery, QueueInfo, ReceiveRequest, ReceivedMessage, ServiceError};
 
 use crate::hex::{hex, uuid};
+use squorum_aws_protocol::Response;
 use tokio::time::{Instant, timeout};
 
-use crate::protocol::Response;
 use crate::shape::{Blob, List, Map, Text};
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;

@@ -1,8 +1,8 @@
+use squorum_aws_protocol::Response;
 use squorum_types::PermissionError;
 use squorum_types::service::ServiceError;
 
 use super::required;
-use crate::protocol::Response;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::RemovePermissionRequest;

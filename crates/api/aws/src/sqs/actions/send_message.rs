@@ -1,6 +1,7 @@
+use squorum_aws_protocol::Response;
+
 use super::{required, single};
 use crate::hex::{hex, uuid};
-use crate::protocol::Response;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{SendMessageRequest, SendMessageResult};

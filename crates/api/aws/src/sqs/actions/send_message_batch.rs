@@ -1,9 +1,9 @@
+use squorum_aws_protocol::Response;
 use squorum_types::limits::BATCH_BYTES_MAX;
 use squorum_types::service::{QueueInfo, SendEntry, SentMessage};
 
 use super::{expect_count, failed};
 use crate::hex::{hex, uuid};
-use crate::protocol::Response;
 use crate::shape::Text;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;

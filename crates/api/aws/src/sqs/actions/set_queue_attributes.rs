@@ -1,7 +1,7 @@
+use squorum_aws_protocol::Response;
 use squorum_types::QueueAttributes;
 
 use crate::protection::rejects_kms_key;
-use crate::protocol::Response;
 use crate::sqs::authorize::Source;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;

@@ -1,8 +1,8 @@
+use squorum_aws_protocol::Response;
 use squorum_types::QueueArn;
 use squorum_types::service::{MoveTask, StartMove};
 
 use super::move_task::{TaskHandle, parse_arn};
-use crate::protocol::Response;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{StartMessageMoveTaskRequest, StartMessageMoveTaskResult};

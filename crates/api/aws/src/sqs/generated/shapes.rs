@@ -4,8 +4,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::Action;
-use crate::protocol::{DecodeError, parse};
 use crate::shape::{Blob, Integer, List, Map, Text, hidden};
+use squorum_aws_protocol::{DecodeError, parse};
 
 /// A decoded request for any SQS action.
 #[derive(Debug, Serialize)]

@@ -1,10 +1,10 @@
 //! Validation of SQS message attributes.
 
 use http::request::Parts;
+use squorum_aws_protocol::echo;
 use squorum_types::limits::{MESSAGE_ATTRIBUTE_NAME_BYTES_MAX, MESSAGE_ATTRIBUTES_MAX};
 
 use super::{Attribute, Number, NumberError, Value};
-use crate::protocol::echo;
 use crate::shape::Map;
 use crate::sqs::generated::{ErrorShape, MessageAttributeValue, MessageSystemAttributeValue};
 use crate::sqs::validation::has_only_valid_characters;

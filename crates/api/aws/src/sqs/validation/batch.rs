@@ -1,6 +1,6 @@
+use squorum_aws_protocol::echo;
 use squorum_types::limits::{BATCH_ENTRIES_MAX, BATCH_ENTRY_ID_BYTES_MAX};
 
-use crate::protocol::echo;
 use crate::shape::{List, Text};
 use crate::sqs::error::ApiError;
 
