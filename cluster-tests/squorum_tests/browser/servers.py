@@ -2,42 +2,12 @@
 
 import contextlib
 import http.client
-import threading
-from collections.abc import Iterator
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
+from squorum_tests.machines.http_server import QuietHandler, serving
 from squorum_tests.nodes.node import Node
 
 PREFIX = "/tools/squorum"
 HOP_BY_HOP = {"connection", "content-length", "transfer-encoding"}
-
-
-class QuietHandler(BaseHTTPRequestHandler):
-    def reply(self, status: int, headers: list[tuple[str, str]], body: bytes) -> None:
-        with contextlib.suppress(OSError):
-            self.send_response_only(status)
-            for name, value in [*headers, ("Content-Length", str(len(body)))]:
-                self.send_header(name, value)
-            self.end_headers()
-            self.wfile.write(body)
-
-    def log_message(self, format: str, *arguments: object) -> None:
-        pass
-
-
-class Server(ThreadingHTTPServer):
-    request_queue_size = 64
-
-
-@contextlib.contextmanager
-def serving(handler: type[BaseHTTPRequestHandler]) -> Iterator[int]:
-    """Yields the server's port."""
-    with Server(("127.0.0.1", 0), handler) as server:
-        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-        try:
-            yield server.server_port
-        finally:
-            server.shutdown()
 
 
 def prefix_proxy(node: Node) -> contextlib.AbstractContextManager[int]:
@@ -60,14 +30,7 @@ def prefix_proxy(node: Node) -> contextlib.AbstractContextManager[int]:
             finally:
                 connection.close()
 
-        def do_POST(self) -> None:
-            self.do_GET()
-
-        def do_PUT(self) -> None:
-            self.do_GET()
-
-        def do_DELETE(self) -> None:
-            self.do_GET()
+        do_POST = do_PUT = do_DELETE = do_GET
 
     return serving(Handler)
 

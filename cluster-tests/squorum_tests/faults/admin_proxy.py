@@ -4,8 +4,8 @@ import contextlib
 import http.client
 import threading
 from collections.abc import Callable, Iterator
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
+from squorum_tests.machines.http_server import QuietHandler, serving
 from squorum_tests.nodes.node import Node
 
 # Takes a description of a request that has succeeded. Returns whether to deliver the response.
@@ -17,7 +17,7 @@ def admin_proxy(node: Node, hook: Hook) -> Iterator[str]:
     """Yields the proxy's URL. Requests are forwarded one at a time."""
     lock = threading.Lock()
 
-    class Handler(BaseHTTPRequestHandler):
+    class Handler(QuietHandler):
         def do_POST(self) -> None:
             length = int(self.headers.get("Content-Length", 0))
             with contextlib.suppress(OSError, http.client.HTTPException):
@@ -25,8 +25,7 @@ def admin_proxy(node: Node, hook: Hook) -> Iterator[str]:
                     with lock:
                         self.forward(body)
 
-        def do_GET(self) -> None:
-            self.do_POST()
+        do_GET = do_POST
 
         def forward(self, body: bytes) -> None:
             connection = http.client.HTTPConnection(node.place.host, node.admin_port, timeout=60)
@@ -37,20 +36,8 @@ def admin_proxy(node: Node, hook: Hook) -> Iterator[str]:
             shown = body.decode() if self.headers.get_content_type() == "application/json" else ""
             if response.status == 200 and not hook(f"{self.command} {self.path} {shown}".strip()):
                 return
-            self.send_response(response.status)
-            self.send_header("Content-Type", response.getheader("Content-Type", "text/plain"))
-            self.send_header("Content-Length", str(len(content)))
-            self.send_header("Connection", "close")
-            self.end_headers()
-            self.wfile.write(content)
+            kind = response.getheader("Content-Type", "text/plain")
+            self.reply(response.status, [("Content-Type", kind), ("Connection", "close")], content)
 
-        def log_message(self, format: str, *arguments: object) -> None:
-            pass
-
-    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        server.daemon_threads = False
-        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-        try:
-            yield f"http://127.0.0.1:{server.server_port}"
-        finally:
-            server.shutdown()
+    with serving(Handler, waits=True) as port:
+        yield f"http://127.0.0.1:{port}"

@@ -1,15 +1,14 @@
 """A KMS on loopback that fails in the ways that a test asks for."""
 
 import base64
-import http.server
 import json
 import os
 import re
-import threading
 import time
 from dataclasses import dataclass
 from typing import Any
 
+from squorum_tests.machines.http_server import QuietHandler, serving
 from squorum_tests.nodes.node import Node
 
 HANG = "hang"
@@ -47,17 +46,24 @@ class FakeKms:
         self.faults: dict[str, str] = {}
         self.calls: list[Call] = []
         self._data_keys: dict[str, tuple[str, str]] = {}
-        self._server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), _Handler)
-        self._server.kms = self  # type: ignore[attr-defined]
-        self.endpoint = f"http://127.0.0.1:{self._server.server_port}"
 
     def __enter__(self) -> "FakeKms":
-        threading.Thread(target=self._server.serve_forever, args=(0.05,), daemon=True).start()
+        respond = self.respond
+
+        class Handler(QuietHandler):
+            def do_POST(self) -> None:
+                # The body is empty if the node was killed in the middle of its request.
+                if text := self.rfile.read(int(self.headers["Content-Length"])):
+                    action = self.headers["X-Amz-Target"].removeprefix("TrentService.")
+                    status, body = respond(action, json.loads(text), self.headers["Authorization"])
+                    self.reply(status, [], json.dumps(body).encode())
+
+        self._server = serving(Handler)
+        self.endpoint = f"http://127.0.0.1:{self._server.__enter__()}"
         return self
 
     def __exit__(self, *_failure: object) -> None:
-        self._server.shutdown()
-        self._server.server_close()
+        self._server.__exit__(None, None, None)
 
     def configure(self, node: Node, key: str = "master") -> Node:
         """Makes the node use this KMS from its next start on."""
@@ -88,26 +94,3 @@ class FakeKms:
         if fault is not None:
             return STATUSES.get(fault, 400), {"__type": fault, "message": f"{fault} for {key}"}
         return 200, {"KeyId": arn_of(key), "CiphertextBlob": blob, "Plaintext": plaintext}
-
-
-class _Handler(http.server.BaseHTTPRequestHandler):
-    def do_POST(self) -> None:
-        text = self.rfile.read(int(self.headers["Content-Length"]))
-        if not text:
-            # The node was killed in the middle of its request.
-            return
-        action = self.headers["X-Amz-Target"].removeprefix("TrentService.")
-        kms: FakeKms = self.server.kms  # type: ignore[attr-defined]
-        status, response = kms.respond(action, json.loads(text), self.headers["Authorization"])
-        body = json.dumps(response).encode()
-        try:
-            self.send_response(status)
-            self.send_header("Content-Length", str(len(body)))
-            self.end_headers()
-            self.wfile.write(body)
-        except OSError:
-            # The node has given up on the call.
-            return
-
-    def log_message(self, *_arguments: object) -> None:
-        pass

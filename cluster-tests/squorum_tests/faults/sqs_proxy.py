@@ -3,9 +3,9 @@
 import contextlib
 import http.client
 import json
-import threading
 from collections.abc import Callable, Iterator
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from squorum_tests.machines.http_server import QuietHandler, serving
 
 Response = tuple[int, dict]
 Forward = Callable[[dict], Response]
@@ -18,20 +18,14 @@ FORWARDED = ("Authorization", "Content-Type", "X-Amz-Date", "X-Amz-Target")
 def proxy(endpoint: str, hook: Hook) -> Iterator[str]:
     """Yields the proxy's URL. The endpoint must not verify signatures."""
 
-    class Handler(BaseHTTPRequestHandler):
+    class Handler(QuietHandler):
         def do_POST(self) -> None:
             body = self.rfile.read(int(self.headers["Content-Length"]))
             action = self.headers.get("X-Amz-Target", "").removeprefix("AmazonSQS.")
             unknown = (400, {"__type": "UnknownOperationException"})
             status, output = hook(action, json.loads(body), self.forward) if action else unknown
-            encoded = json.dumps(output).encode()
-            with contextlib.suppress(ConnectionError):
-                self.send_response(status)
-                self.send_header("Content-Type", "application/x-amz-json-1.0")
-                self.send_header("Content-Length", str(len(encoded)))
-                self.send_header("Connection", "close")
-                self.end_headers()
-                self.wfile.write(encoded)
+            headers = {"Content-Type": "application/x-amz-json-1.0", "Connection": "close"}
+            self.reply(status, headers.items(), json.dumps(output).encode())
 
         def forward(self, parameters: dict) -> Response:
             headers = {name: self.headers[name] for name in FORWARDED}
@@ -41,12 +35,5 @@ def proxy(endpoint: str, hook: Hook) -> Iterator[str]:
                 response = connection.getresponse()
                 return response.status, json.loads(response.read() or "{}")
 
-        def log_message(self, format: str, *arguments: object) -> None:
-            pass
-
-    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
-        try:
-            yield f"http://127.0.0.1:{server.server_port}"
-        finally:
-            server.shutdown()
+    with serving(Handler) as port:
+        yield f"http://127.0.0.1:{port}"

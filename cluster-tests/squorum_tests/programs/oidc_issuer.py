@@ -7,8 +7,10 @@ import subprocess
 import threading
 import time
 import uuid
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import ThreadingHTTPServer
 from pathlib import Path
+
+from squorum_tests.machines.http_server import QuietHandler
 
 AUDIENCE = "sts.amazonaws.com"
 SUBJECT = "system:serviceaccount:shop:worker"
@@ -103,7 +105,7 @@ class Issuer(ThreadingHTTPServer):
         self.published = [self.key.jwk]
 
 
-class Handler(BaseHTTPRequestHandler):
+class Handler(QuietHandler):
     server: Issuer
 
     def do_GET(self):
@@ -111,12 +113,7 @@ class Handler(BaseHTTPRequestHandler):
         issuer.requests.append(self.path)
         expected = issuer.bearer_token and f"Bearer {issuer.bearer_token}"
         body = json.dumps({"keys": issuer.published} if self.path == JWKS else issuer.discovery)
-        self.send_response(issuer.status if self.headers["Authorization"] == expected else 401)
-        if issuer.location:
-            self.send_header("Location", issuer.location)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body.encode())
-
-    def log_message(self, *_):
-        pass
+        status = issuer.status if self.headers["Authorization"] == expected else 401
+        self.reply(
+            status, [("Location", issuer.location)] if issuer.location else [], body.encode()
+        )

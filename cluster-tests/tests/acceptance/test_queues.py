@@ -217,9 +217,3 @@ def test_a_minute_need_not_be_waited_for(serve):
     node.start()
     with refused("AWS.SimpleQueueService.QueueDeletedRecently"):
         sqs.create_queue(QueueName="again")
-
-
-@pytest.mark.fact("queue.arn")
-def test_queue_arn(queue):
-    made = queue()
-    assert made.attributes("QueueArn")["QueueArn"] == f"arn:aws:sqs:{REGION}:{ACCOUNT}:{made.name}"

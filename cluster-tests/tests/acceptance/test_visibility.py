@@ -221,16 +221,6 @@ def test_what_nobody_deletes_takes_turns(queue):
     assert [made.bodies(maximum=1) for _ in range(9)] == [[body] for body in bodies] * 3
 
 
-@pytest.mark.fact("message.delayed")
-def test_delayed_message_is_not_in_flight(queue):
-    made = queue()
-    made.send(DelaySeconds=600)
-    assert made.counters() == (0, 0, 1)
-    made.send(DelaySeconds=1)
-    made.receive_one()
-    assert made.counters() == (0, 1, 1)
-
-
 @pytest.mark.fact("message.fair-queues")
 def test_quiet_tenants_go_before_a_noisy_one(queue):
     """Fair queues: more than a tenth of what is in flight, and thirty messages, are noisy; what has

@@ -31,7 +31,13 @@ def wide_cluster(tmp_path_factory):
         assert [line for node in cluster.nodes for line in node.unexpected_errors()] == []
 
 
-@pytest.fixture(params=["one partition", "older backlog", "fifo partitions"])
+@pytest.fixture(
+    params=[
+        pytest.param("one partition", marks=pytest.mark.core),
+        "older backlog",
+        "fifo partitions",
+    ]
+)
 def backlog(request, shared_nodes, queue, unique):
     """Returns the nodes, and a queue without controls that holds at least `BACKLOG` messages."""
     if request.param == "fifo partitions":
@@ -78,7 +84,6 @@ def test_the_check_of_rates_finds_the_worst_period():
     assert burst_used([0, 9000, 9250, 9500, 20_000], 2) == 2
 
 
-@pytest.mark.core
 def test_max_rate(backlog):
     """No partition starves while new messages keep arriving."""
     nodes, jobs = backlog
@@ -95,7 +100,6 @@ def test_max_rate(backlog):
     assert burst_used(pollers.times_ms, rate) <= 10
 
 
-@pytest.mark.core
 def test_max_in_flight(backlog):
     nodes, jobs = backlog
     earlier = jobs.receive_one(VisibilityTimeout=3600)
@@ -118,7 +122,6 @@ def test_max_in_flight(backlog):
         assert_settles_at(14, 3)
 
 
-@pytest.mark.core
 def test_max_messages(backlog):
     nodes, jobs = backlog
     stored = jobs.counters()[0]

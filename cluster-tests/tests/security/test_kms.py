@@ -1,15 +1,14 @@
 """A service that keeps keys: an emulator of AWS KMS."""
 
 import base64
-import http.server
 import json
 import signal
-import threading
 from typing import ClassVar
 
 import pytest
 from botocore.exceptions import ClientError
 
+from squorum_tests.machines.http_server import QuietHandler, serving
 from squorum_tests.nodes import keys
 from squorum_tests.programs import moto
 from squorum_tests.sqs import access_keys, client
@@ -99,7 +98,7 @@ def test_a_topic_seals_each_copy_by_the_key_of_its_queue(node, service):
     assert keyed.bodies() == dead.bodies() == ["m"]
 
 
-class RefusingService(http.server.BaseHTTPRequestHandler):
+class RefusingService(QuietHandler):
     """Makes keys, but for a key that is named like a fault: that one is refused."""
 
     # Faults of keys that were good once.
@@ -116,14 +115,7 @@ class RefusingService(http.server.BaseHTTPRequestHandler):
                 "CiphertextBlob": base64.b64encode(key.encode()).decode(),
                 "Plaintext": base64.b64encode(key.encode().ljust(32)).decode(),
             }
-        body = json.dumps(answer).encode()
-        self.send_response(400 if fault else 200)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_) -> None:
-        pass
+        self.reply(400 if fault else 200, [], json.dumps(answer).encode())
 
 
 FAULTS = {
@@ -139,16 +131,14 @@ FAULTS = {
 
 @pytest.fixture
 def refusing():
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), RefusingService)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    yield server
+    with serving(RefusingService) as port:
+        yield f"http://127.0.0.1:{port}"
     RefusingService.faults.clear()
-    server.shutdown()
 
 
 @pytest.mark.fact("error.kms")
 def test_what_the_service_says_is_passed_on(make_node, refusing):
-    node = start_with(make_node(), f"http://127.0.0.1:{refusing.server_port}", "master")
+    node = start_with(make_node(), refusing, "master")
     queue = queue_on(node, "jobs")
     for fault, (code, shape, status) in FAULTS.items():
         queue.set(KmsMasterKeyId=f"fault/{fault}")
@@ -170,7 +160,7 @@ def test_what_the_service_says_is_passed_on(make_node, refusing):
 
 
 def test_a_replaced_key_of_the_service_can_be_retired(make_node, refusing):
-    node = start_with(make_node(), f"http://127.0.0.1:{refusing.server_port}", "old")
+    node = start_with(make_node(), refusing, "old")
     queue = queue_on(node, "jobs")
     queue.send("a")
     node.environment["SQUORUM_KMS_KEY"] = "new"
@@ -185,7 +175,7 @@ def test_a_replaced_key_of_the_service_can_be_retired(make_node, refusing):
 def test_a_key_id_from_before_the_service_stops_no_send(own_node, refusing):
     queue = queue_on(own_node, "jobs", KmsMasterKeyId="fault/NotFoundException")
     assert own_node.stop() == 0
-    start_with(own_node, f"http://127.0.0.1:{refusing.server_port}", "master")
+    start_with(own_node, refusing, "master")
     queue.set(VisibilityTimeout=60)
     queue.send("a")
     assert queue.receive_one()["Body"] == "a"
