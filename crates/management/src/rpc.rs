@@ -103,7 +103,7 @@ impl Management for ManagementService {
         );
         let result = match node
             .inspector
-            .read_sources_locally(partition, request.seqs, request.with_ids, deadline)
+            .read_sources_locally(partition, request.seqs, deadline)
             .await
         {
             Ok(Some(sources)) => read_sources_response::Result::Sources(sources),
@@ -215,7 +215,7 @@ impl Management for ManagementService {
         &self,
         _request: Request<proto::ReadDamageRequest>,
     ) -> Result<Response<proto::ReadDamageResponse>, Status> {
-        let report = self.node()?.administration.local_scrub_report();
+        let report = Some(self.node()?.administration.local_scrub_report());
         Ok(Response::new(proto::ReadDamageResponse { report }))
     }
 

@@ -136,7 +136,7 @@ impl ClusterKeys {
         let number = Box::pin(current_deduplication_key(&*self.records)).await;
         number.map_err(|error| match error {
             ChangeError::Store(error) => service_error(error),
-            ChangeError::Conflict | ChangeError::FeatureNotEnabled | ChangeError::Quota(_) => {
+            ChangeError::Conflict | ChangeError::Quota(_) => {
                 unavailable("the deduplication key has not been created yet")
             }
         })

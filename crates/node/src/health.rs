@@ -123,13 +123,19 @@ impl Node {
         }
         // If a shard without a leader affects only its own partitions, sending clients to another
         // node would not help them.
-        let policy = self.members.membership.get().policy();
-        if !policy.isolates_shard_failures {
-            for shard in groups.shards.replicas() {
+        if self.members.membership.get().is_fully_replicated() {
+            let open = groups.shards.iter().filter(|shard| shard.is_open());
+            for shard in open.filter_map(|shard| shard.current_replica()) {
                 if let Some(problem) = self.leader_problem(&shard.group) {
                     return Health::no_leader(format!("{} {problem}", shard.group.id()));
                 }
             }
+        }
+        if let Some(group) = self.unconverted_shard() {
+            return Health::no_leader(format!(
+                "{group} has not reached the cluster's feature level; data of release 0.1.0 needs \
+                 every member, so start the members that are down, or replace or remove them"
+            ));
         }
         if let Some(reason) = self.unreachable_leader() {
             return Health::no_leader(reason);

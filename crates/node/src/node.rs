@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::stream::BoxStream;
 use squorum_cluster::{ClusterPeers, Disk};
@@ -11,13 +12,15 @@ use squorum_identities::Identities;
 use squorum_log::Log;
 use squorum_peer::{BoxedIo, Dialer, PeerTls};
 use squorum_store::StateStore;
-use squorum_types::{Clock, Entropy, NodeId};
+use squorum_types::{Clock, Entropy, FEATURE_LEVEL_MIN, GroupId, NodeId};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use crate::operations::Gateway;
 use crate::options::RebalanceOptions;
 use crate::workers::{Successors, transfer_all_leaderships};
+
+const SHARD_LEVEL_POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The external dependencies of a node: storage, network, clock and randomness.
 pub struct NodeParts {
@@ -64,6 +67,26 @@ impl Node {
     /// Returns the gateway, which executes client requests.
     pub fn gateway(&self) -> &Arc<Gateway> {
         &self.gateway
+    }
+
+    /// Waits until the shards of a new or converted cluster accept commands.
+    pub async fn wait_for_shards(&self) {
+        if self.unconverted_shard().is_none() {
+            return;
+        }
+        while self.unconverted_shard().is_some() {
+            tokio::time::sleep(SHARD_LEVEL_POLL_INTERVAL).await;
+        }
+        if self.members.record.feature_level < FEATURE_LEVEL_MIN {
+            tracing::info!("all shards have reached the required feature level");
+        }
+    }
+
+    /// Returns a shard that does not accept commands yet. The replicas of a node in standby do not
+    /// advance, so such a node leaves it to the leaders to reject early commands.
+    pub(crate) fn unconverted_shard(&self) -> Option<GroupId> {
+        let shard = self.gateway.groups.shards.unconverted()?;
+        (!self.gateway.disks.standby.is_on()).then(|| shard.group_id())
     }
 
     /// Returns the cluster's authentication state according to the local replica.

@@ -127,7 +127,7 @@ impl CheckpointOptions {
     /// it runs, so we use the number that an average node has.
     pub(crate) fn retained_bytes_per_group(&self, record: &ClusterRecord) -> u64 {
         let shards = usize::from(record.placement.shard_count());
-        let replicas = shards * record.placement.policy().replicas_max;
+        let replicas = shards * record.placement.factor().get();
         let average = replicas.div_ceil(record.members.len().max(1));
         let per_node = average.max(REPLICAS_PER_NODE).min(shards);
         self.log_bytes_kept / (per_node as u64 + 1)

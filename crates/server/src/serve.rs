@@ -172,6 +172,11 @@ async fn serve(
     let (shutdown_requested, expulsion) =
         transfer_leadership_on_stop(node.clone(), stop, configuration.stop_wait, raft);
     let shutdown_requested = shutdown_requested.shared();
+    // The admin port serves meanwhile, because an operator may have to remove a lost member first.
+    tokio::select! {
+        () = node.wait_for_shards() => {}
+        _ = shutdown_requested.clone() => {}
+    }
     let runner = tokio::spawn(runner.run(shutdown_requested.clone().boxed()));
     server.run(shutdown_requested).await;
     runner.await?;

@@ -7,6 +7,10 @@
 /// The highest feature level that this build supports. Level 1 is the first release.
 pub const FEATURE_LEVEL: u32 = 18;
 
+/// The lowest feature level at which a cluster serves requests. A cluster with a lower level is
+/// raised to it at startup, so only the code that replays or reads old data checks such levels.
+pub const FEATURE_LEVEL_MIN: u32 = 17;
+
 /// A behaviour that the cluster enables when it reaches a feature level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Feature {
@@ -135,6 +139,8 @@ pub enum Feature {
     RunEndTimes,
     /// The runner of a function saves its counts for its successor.
     CountHandover,
+    /// A cluster can get its first replication factor while a member is joining or leaving.
+    FactorDuringChanges,
 }
 
 impl Feature {
@@ -187,6 +193,7 @@ impl Feature {
             | Feature::OwnerRemoval
             | Feature::RunEndTimes
             | Feature::CountHandover
+            | Feature::FactorDuringChanges
             | Feature::ConfirmedReceives => 18,
         }
     }

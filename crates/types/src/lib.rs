@@ -47,7 +47,7 @@ pub use caller::{AccountId, Attempt, Caller, Region};
 pub use claimant::Claimant;
 pub use clock::{Clock, Timestamp};
 pub use entropy::Entropy;
-pub use feature_level::{FEATURE_LEVEL, Feature};
+pub use feature_level::{FEATURE_LEVEL, FEATURE_LEVEL_MIN, Feature};
 pub use group_membership::GroupMembership;
 pub use id::{GroupId, MessageId, NodeId, Partition, PartitionId, QueueId, ShardId};
 pub use interrupt::Interrupt;

@@ -9,7 +9,7 @@ use squorum_proto::identity::{ClusterKey, KeyRing};
 use squorum_records::TypedRecords;
 use squorum_records::{Change, RecordError, Records};
 use squorum_topics::Signer;
-use squorum_types::{Feature, Timestamp};
+use squorum_types::Timestamp;
 
 /// One phase of a key rotation, either [`stage`] or [`activate`].
 type Step = fn(&mut KeyRing, KeyPurpose, &ClusterKey, bool, Timestamp) -> Result<(), RotationError>;
@@ -49,9 +49,6 @@ impl Administration {
         revoke: bool,
     ) -> Result<(), RotationError> {
         let gateway = &self.gateway;
-        if !Feature::ClusterKeys.is_enabled_at(gateway.feature_level()) {
-            return Err(RotationError::AwaitsUpgrade);
-        }
         let mut keys = Vec::new();
         for purpose in purposes {
             keys.push((*purpose, self.generate_key(*purpose).await?));

@@ -26,21 +26,7 @@ impl Administration {
     /// message was scanned.
     pub(super) async fn count_data_keys(&self) -> (BTreeMap<String, u64>, bool) {
         let deadline = Instant::now() + TOTAL_TIMEOUT;
-        let scans_leaders = self
-            .gateway
-            .cluster
-            .membership
-            .get()
-            .policy()
-            .reads_remote_replicas;
-        let nodes = match scans_leaders {
-            true => self.gateway.shard_leaders().await,
-            false => self
-                .gateway
-                .all_shards()
-                .map(|it| (it, self.gateway.cluster.view.node()))
-                .collect(),
-        };
+        let nodes = self.gateway.shard_leaders().await;
         let mut scans = self.scan_shards(&nodes, deadline).await;
         let mut earlier = Scans::new();
         // Scanning only the target again is not enough, because the message may have moved on.
@@ -52,12 +38,7 @@ impl Administration {
             if again.len() < scans.len() {
                 break;
             }
-            let previous = std::mem::replace(&mut scans, again);
-            // In a scan of the local replicas, a gap that persists may mean
-            // that the target's replica is lagging, so it must not be accepted.
-            if scans_leaders {
-                earlier = previous;
-            }
+            earlier = std::mem::replace(&mut scans, again);
         }
 
         let mut counts = BTreeMap::new();
@@ -65,10 +46,9 @@ impl Administration {
             *counts.entry(key.name.clone()).or_default() += key.messages;
         }
         let is_scanned = |shard| scans.get(&shard).is_some_and(|scan| scan.is_complete);
-        let is_current = scans_leaders || !self.gateway.disks.standby.is_on();
         let is_complete =
             self.gateway.all_shards().all(is_scanned) && !has_missed_transfer(&scans, &earlier);
-        (counts, is_current && is_complete)
+        (counts, is_complete)
     }
 
     async fn scan_shards(&self, nodes: &BTreeMap<ShardId, NodeId>, deadline: Instant) -> Scans {

@@ -17,7 +17,7 @@ pub(super) fn check_replication_factor(
         let is_replacement = member.replaces.is_some_and(|node| node != leaving);
         member.node != leaving && member.state != MemberState::Leaving && !is_replacement
     });
-    let (remaining, factor) = (remaining.count(), membership.policy().members_min);
+    let (remaining, factor) = (remaining.count(), membership.placement.factor().get());
     // The last member is rejected later, because it can never leave.
     match membership.active().any(|it| it == leaving) && (1..factor).contains(&remaining) {
         true => Err(AdministrationError::TooFewMembers { factor, remaining }),

@@ -44,8 +44,7 @@ impl Administration {
         let reports: Vec<_> = alive.filter_map(|it| it.report.as_deref()).collect();
         let stage = match self.encryption() {
             Some(_) => Stage::Encrypting,
-            None if self.gateway.records.stores_records() => Stage::NoMasterKey,
-            None => Stage::AwaitsUpgrade,
+            None => Stage::NoMasterKey,
         };
         let names = self.node.members.names();
         findings.extend(kms_findings::findings(&reports, &names, stage));

@@ -87,11 +87,11 @@ impl Administration {
     }
 
     /// Creates a new key for encrypting the account's future messages, and returns the name of that
-    /// key.
+    /// key, or `None` if encryption at rest is not enabled.
     pub async fn rotate_account_key(
         &self,
         account: &AccountId,
-    ) -> Result<String, squorum_records::ChangeError> {
+    ) -> Result<Option<String>, squorum_records::ChangeError> {
         self.gateway.encryptor.rotate_account_key(account).await
     }
 

@@ -8,8 +8,6 @@ use squorum_proto::cluster::UnreadableMessages;
 /// How far the cluster has progressed in enabling encryption at rest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
-    /// The cluster's current feature level does not support encryption.
-    AwaitsUpgrade,
     NoMasterKey,
     Encrypting,
 }
@@ -60,9 +58,6 @@ fn pending(reports: &[&NodeReport], names: &NodeNames, stage: Stage) -> Option<F
     }
     let others: Vec<_> = others.iter().map(|it| names.label(it.node)).collect();
     let why = match others.is_empty() {
-        true if stage == Stage::AwaitsUpgrade => {
-            "Encryption begins after you run `squorum upgrade finish`.".to_owned()
-        }
         true => "The members do not all have the same master key yet.".to_owned(),
         false => format!("These nodes have no master key: {}.", others.join(", ")),
     };
@@ -76,7 +71,7 @@ fn pending(reports: &[&NodeReport], names: &NodeNames, stage: Stage) -> Option<F
     // Raise the severity to a warning only if every member has a master key but the keys differ. It
     // is normal for some members to have no key during the rolling restart that enables encryption,
     // and a warning would make the cluster appear unhealthy for that whole time.
-    Some(finding.escalate_if(others.is_empty() && stage != Stage::AwaitsUpgrade))
+    Some(finding.escalate_if(others.is_empty()))
 }
 
 fn unreadable(messages: &UnreadableMessages) -> Finding {

@@ -8,7 +8,7 @@ use squorum_cluster::JoiningNode;
 use squorum_meta::command::{AdmitNode, AdmitRejection, RemoveRejection};
 use squorum_meta::{ClusterMembership, Command, MemberState, Outcome};
 use squorum_types::service::ServiceError;
-use squorum_types::{Feature, GroupId, NodeId};
+use squorum_types::{GroupId, NodeId};
 use thiserror::Error;
 use tokio::sync::OnceCell;
 
@@ -64,8 +64,9 @@ pub enum AdministrationError {
     },
     #[error(
         "the replication factor is {factor}, but only {remaining} of the members would remain, so \
-         every shard would lose a replica; add a node first, or repeat the command with \
-         --allow-fewer-replicas"
+         every shard would lose a replica; add or replace a node first, {}or repeat the command with \
+         --allow-fewer-replicas",
+        lower_factor_advice(*factor, *remaining)
     )]
     TooFewMembers { factor: usize, remaining: usize },
     #[error(
@@ -77,11 +78,6 @@ pub enum AdministrationError {
     HasLeft(NodeId),
     #[error("node {0} is unreachable; start it before you cancel its drain")]
     CannotRejoin(NodeId),
-    #[error(
-        "the cluster still uses the features of an earlier version; restart every node on this \
-         version, and then run `squorum upgrade finish`"
-    )]
-    NotUpgraded,
     #[error(transparent)]
     NotAdmitted(#[from] AdmitRejection),
     #[error(transparent)]
@@ -95,6 +91,13 @@ pub enum AdministrationError {
 pub enum FewerReplicas {
     Allowed,
     Rejected,
+}
+
+fn lower_factor_advice(factor: usize, remaining: usize) -> &'static str {
+    match factor > 3 && remaining >= 3 {
+        true => "run `squorum cluster set --replication-factor 3`, ",
+        false => "",
+    }
 }
 
 pub(super) fn join(nodes: &[NodeId]) -> String {
@@ -157,15 +160,6 @@ impl Administration {
                 None if membership.is_removed(node) => Err(AdministrationError::HasLeft(node)),
                 None => Err(AdmitRejection::NoSuchMember(node).into()),
                 Some(member) if member.state != MemberState::Leaving => Ok(Checked::Done(())),
-                Some(_)
-                    if !self
-                        .gateway
-                        .groups
-                        .meta
-                        .has_feature(Feature::GuardedMembership) =>
-                {
-                    Err(AdministrationError::NotUpgraded)
-                }
                 // A lost member would block the groups that try to take it back.
                 Some(_) if !self.node.members.view.is_alive(node) => {
                     Err(AdministrationError::CannotRejoin(node))
@@ -195,7 +189,7 @@ impl Administration {
         let is_lost = !members.view.is_alive(leaving);
         // If all groups fail together, they have the majority that confirmed the membership.
         let has_permits = membership.members.iter().any(|it| it.stop_permit.is_some());
-        if is_lost && !membership.policy().isolates_shard_failures && !has_permits {
+        if is_lost && membership.is_fully_replicated() && !has_permits {
             return Ok(());
         }
         let poll = async || {

@@ -2,38 +2,21 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use super::Administration;
 use squorum_meta::command::{PlacementChange, PlacementRejection};
 use squorum_meta::plan::{self, Forecast, MoveRejection, Observations, Obstacle};
 use squorum_meta::{ClusterMembership, Command, MemberState, Outcome, ReplicationFactor};
-use squorum_node::shards::feature_levels;
 use squorum_types::service::ServiceError;
-use squorum_types::{Feature, GroupId, NodeId};
+use squorum_types::{GroupId, NodeId};
 use thiserror::Error;
-use tokio::time::{Instant, sleep};
 
 use squorum_node::error::unexpected_outcome;
 use squorum_node::workers::{changed_zones, observe};
 
-/// Maximum time to wait for the shards to follow the metadata group to a new feature level.
-const LEVEL_TIMEOUT: Duration = Duration::from_secs(2);
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
-
 /// An error returned when the placement cannot be changed.
 #[derive(Debug, Error)]
 pub enum PlacementError {
-    #[error(
-        "the cluster still uses the features of an earlier version; restart every node on this \
-         version, and then run `squorum upgrade finish`"
-    )]
-    NotUpgraded,
-    #[error(
-        "some shards have not finished upgrading; make sure that every node is running, and try \
-         again"
-    )]
-    ShardsNotUpgraded,
     #[error("the cluster must keep at least one member")]
     NoMemberLeft,
     #[error(transparent)]
@@ -57,8 +40,7 @@ pub struct Assumptions {
 pub struct RebalanceForecast {
     /// The current membership, without the assumptions.
     pub membership: Arc<ClusterMembership>,
-    /// The zone of each member that has one. The membership stores zones only once it has a
-    /// replication factor.
+    /// The zone of each member that has one.
     pub zones: BTreeMap<NodeId, String>,
     pub observed: Observations,
     pub forecast: Forecast,
@@ -76,21 +58,12 @@ impl Administration {
         &self,
         factor: ReplicationFactor,
     ) -> Result<(), PlacementError> {
-        self.gateway.groups.meta.catch_up().await?;
-        let deadline = Instant::now() + LEVEL_TIMEOUT;
-        while let Err(error) = self.check_upgraded() {
-            if matches!(error, PlacementError::NotUpgraded) || Instant::now() >= deadline {
-                return Err(error);
-            }
-            sleep(POLL_INTERVAL).await;
-        }
         self.propose_placement(PlacementChange::SetReplicationFactor(factor))
             .await
     }
 
     /// Pauses or resumes rebalancing. Repairs, drains and the moves in progress continue.
     pub async fn pause_rebalancing(&self, is_paused: bool) -> Result<(), PlacementError> {
-        self.confirmed_placement().await?;
         self.propose_placement(PlacementChange::SetPaused(is_paused))
             .await
     }
@@ -102,7 +75,7 @@ impl Administration {
         from: NodeId,
         to: NodeId,
     ) -> Result<(), PlacementError> {
-        let membership = self.confirmed_placement().await?;
+        let membership = self.confirmed_membership().await?;
         let change = plan::manual_move(&membership, &self.observations(), group, from, to)?;
         self.propose_placement(change).await
     }
@@ -153,21 +126,12 @@ impl Administration {
         assumptions: &Assumptions,
     ) -> Result<ClusterMembership, PlacementError> {
         let (mut assumed, members) = (membership.clone(), &self.node.members);
-        if assumptions.replication_factor.is_some() {
-            self.check_upgraded()?;
-        }
         let factor = assumptions.replication_factor;
         let factor = factor.map(PlacementChange::SetReplicationFactor);
         let zones = changed_zones(membership, &members.observed());
-        for change in factor.into_iter().chain(zones) {
+        let resume = PlacementChange::SetPaused(false);
+        for change in factor.into_iter().chain(zones).chain([resume]) {
             change.change(&mut assumed, members.record.shard_count)?;
-        }
-        // This fails if the placement is derived, in which case no departure can be predicted
-        // either.
-        let resumed =
-            PlacementChange::SetPaused(false).change(&mut assumed, members.record.shard_count);
-        if !assumptions.without.is_empty() {
-            resumed?;
         }
         for node in &assumptions.without {
             let member = assumed.members.iter_mut().find(|it| it.node == *node);
@@ -188,38 +152,12 @@ impl Administration {
         }
     }
 
-    /// Checks that every group can work with a stored placement.
-    fn check_upgraded(&self) -> Result<(), PlacementError> {
-        let is_enabled = |level| Feature::Placement.is_enabled_at(level);
-        let groups = &self.gateway.groups;
-        let levels = feature_levels(self.node.feature_level, &groups.meta, &groups.shards);
-        if is_enabled(
-            self.node
-                .members
-                .membership
-                .get()
-                .policy()
-                .feature_level_min,
-        ) {
-            Ok(())
-        } else if !is_enabled(levels.meta) {
-            Err(PlacementError::NotUpgraded)
-        } else if !is_enabled(levels.lowest) {
-            Err(PlacementError::ShardsNotUpgraded)
-        } else {
-            Ok(())
-        }
-    }
-
-    /// Returns the latest membership if its placement is stored. Nodes that run an older version
-    /// could not decode a placement change, and a stored placement proves that there are none.
-    pub(super) async fn confirmed_placement(
+    /// Returns the latest membership.
+    pub(super) async fn confirmed_membership(
         &self,
     ) -> Result<Arc<ClusterMembership>, PlacementError> {
         self.gateway.groups.meta.catch_up().await?;
-        let membership = Some(self.node.members.membership.get());
-        let membership = membership.filter(|it| it.placement.is_stored());
-        Ok(membership.ok_or(PlacementRejection::NoReplicationFactor)?)
+        Ok(self.node.members.membership.get())
     }
 
     pub(super) async fn propose_placement(

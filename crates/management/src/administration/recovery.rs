@@ -76,7 +76,7 @@ impl Administration {
 
     /// Returns the members that respond, and the plan that follows from that.
     async fn observe_and_plan(&self) -> Result<(BTreeSet<NodeId>, RecoveryPlan), RecoveryError> {
-        let membership = self.confirmed_placement().await?;
+        let membership = self.confirmed_membership().await?;
         let up = match self.responding_members(&membership).await {
             Ok(up) => up,
             // The reports may still list a member that has only just failed as reachable. The first

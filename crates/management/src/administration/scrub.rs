@@ -7,7 +7,7 @@ use squorum_peer::Lane;
 use squorum_proto::backup::DamagedMessage;
 use squorum_proto::cluster::ScrubReport;
 use squorum_proto::gateway::ReadDamageRequest;
-use squorum_types::{Feature, NodeId};
+use squorum_types::NodeId;
 use tokio::time::Instant;
 
 use super::Administration;
@@ -26,10 +26,6 @@ pub struct ScrubOverview {
 }
 
 impl Administration {
-    pub fn can_scrub(&self) -> bool {
-        self.gateway.groups.meta.has_feature(Feature::Repair)
-    }
-
     /// Asks all members for a pass that starts after this call. Returns the number of the request.
     pub async fn start_scrub(&self) -> u64 {
         // Gossip may not have told us about the latest request yet.
@@ -47,7 +43,7 @@ impl Administration {
         let nodes = Vec::from_iter(cluster.membership.get().members.iter().map(|it| it.node));
         let reads = nodes.into_iter().map(async |node| {
             if node == cluster.view.node() {
-                return (node, self.local_scrub_report());
+                return (node, Some(self.local_scrub_report()));
             }
             let rpc = |mut it: Client| async move { it.read_damage(ReadDamageRequest {}).await };
             let response = cluster.leaders.send_on(Lane::Request, node, deadline, rpc);
@@ -64,7 +60,7 @@ impl Administration {
         }
     }
 
-    pub(crate) fn local_scrub_report(&self) -> Option<ScrubReport> {
+    pub(crate) fn local_scrub_report(&self) -> ScrubReport {
         self.gateway.scrub_report(LISTED_MAX)
     }
 }

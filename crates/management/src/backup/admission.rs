@@ -7,7 +7,7 @@ use squorum_encryption::MasterKeyRing;
 use squorum_meta::SHARDS_MAX;
 use squorum_meta::command::RESTORED_BYTES_MAX;
 use squorum_proto::gateway::ReplicaTopic;
-use squorum_types::{Feature, GroupId, NodeId};
+use squorum_types::{GroupId, NodeId};
 
 use super::BackupError;
 use squorum_node::shards::feature_levels;
@@ -55,10 +55,7 @@ impl Backups {
     pub(super) fn check_compatible(&self, plan: &RestorePlan) -> Result<(), BackupError> {
         let groups = &self.gateway.groups;
         let levels = feature_levels(self.node.feature_level, &groups.meta, &groups.shards);
-        let feature = plan
-            .added_shard_count
-            .map_or(Feature::Restore, |_| Feature::Placement);
-        let needed = plan.feature_level.max(feature.level());
+        let needed = plan.feature_level;
         let shard_count = self.gateway.cluster.shard_count;
         let reason = if needed > levels.supported {
             format!("the backup needs feature level {needed}; upgrade the nodes to a newer version")

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Backups;
 use squorum_meta::command::{PlacementChange, PlacementRejection};
-use squorum_meta::{ClusterMembership, Command, Outcome, ReplicationFactor};
+use squorum_meta::{ClusterMembership, Command, Outcome};
 use squorum_types::{NodeId, ShardId};
 
 use super::BackupError;
@@ -16,16 +16,10 @@ use super::admission::RestorePlan;
 use squorum_node::error::unexpected_outcome;
 
 impl Backups {
-    /// Gives the cluster the replication factor and the shards that the backup needs.
+    /// Gives the cluster the shards that the backup needs.
     pub(super) async fn grow_for(&self, plan: &RestorePlan) -> Result<(), BackupError> {
         if plan.added_shard_count.is_none() {
             return Ok(());
-        }
-        let membership = self.gateway.cluster.membership.get();
-        if !membership.placement.is_stored() {
-            let factor = lowest_factor(&membership);
-            self.change_for_restore(PlacementChange::SetReplicationFactor(factor))
-                .await?;
         }
         let membership = self.gateway.cluster.membership.get();
         let first = membership.placement.shard_count();
@@ -64,15 +58,6 @@ impl Backups {
     }
 }
 
-/// Returns the lowest replication factor that keeps a replica on every member, so that a restore
-/// never lowers redundancy.
-fn lowest_factor(membership: &ClusterMembership) -> ReplicationFactor {
-    match membership.active().count() {
-        ..=3 => ReplicationFactor::Three,
-        _ => ReplicationFactor::Five,
-    }
-}
-
 /// Chooses the nodes of `count` new shards: running members in different zones, and among those the
 /// ones with the fewest replicas.
 fn initial_voters(
@@ -96,7 +81,7 @@ fn initial_voters(
     };
     let mut choose = |_| {
         let mut chosen = BTreeSet::new();
-        for _ in 0..membership.policy().replicas_max {
+        for _ in 0..membership.placement.factor().get() {
             let others = loads.iter_mut().filter(|(node, _)| !chosen.contains(*node));
             let best = others.min_by_key(|(node, load)| {
                 let neighbors = chosen
@@ -116,7 +101,7 @@ fn initial_voters(
 
 #[cfg(test)]
 mod tests {
-    use squorum_meta::{Member, Placement};
+    use squorum_meta::{Member, Placement, ReplicationFactor};
 
     use super::*;
 
@@ -145,11 +130,5 @@ mod tests {
         assert_eq!(chosen(&[""; 6], 1, 5), [[1, 4, 6]]);
         assert_eq!(chosen(&["a", "b", "c", "a", "a", "b"], 1, 0), [[3, 4, 6]]);
         assert_eq!(chosen(&[""], 2, 0), [[1], [1]]);
-    }
-
-    #[test]
-    fn a_restore_does_not_lower_the_number_of_replicas() {
-        let factor = |zones| lowest_factor(&cluster(zones));
-        assert_eq!((factor(&[""; 3]).get(), factor(&[""; 4]).get()), (3, 5));
     }
 }

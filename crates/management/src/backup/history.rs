@@ -6,24 +6,20 @@ use super::Backups;
 use squorum_proto::identity::LastBackup;
 use squorum_records::TypedRecords;
 use squorum_records::{Change, Record, RecordKey, Records};
-use squorum_types::{Feature, Timestamp};
+use squorum_types::Timestamp;
 
 use super::BackupError;
 
 impl Backups {
-    /// Records that a backup of the given moment has been written completely. Returns `false` if the
-    /// cluster's feature level is too low to store this.
-    pub async fn record_backup(&self, taken_at: Timestamp) -> Result<bool, BackupError> {
+    /// Records that a backup of the given moment has been written completely.
+    pub async fn record_backup(&self, taken_at: Timestamp) -> Result<(), BackupError> {
         let records = &self.gateway.records;
-        if !Feature::Restore.is_enabled_at(records.feature_level()) {
-            return Ok(false);
-        }
         let (key, taken_at_ms) = (RecordKey::last_backup(), taken_at.min(records.now()).0);
         let recorded = records.update(|| {
             let record = records.get::<LastBackup>(&key)?;
             let mut record = record.unwrap_or_else(|| Record::new(LastBackup::default()));
             record.value.taken_at_ms = taken_at_ms;
-            Ok((Change::default().put(&key, &record), true))
+            Ok((Change::default().put(&key, &record), ()))
         });
         recorded
             .await

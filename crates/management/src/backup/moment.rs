@@ -21,7 +21,7 @@ use squorum_peer::Lane;
 use squorum_proto::gateway::{
     ChunksRequest, PauseGroupsRequest, ReleaseSnapshotRequest, ResumeGroupsRequest,
 };
-use squorum_types::{Feature, GroupId, NodeId, ShardId, Timestamp};
+use squorum_types::{GroupId, NodeId, ShardId, Timestamp};
 use tokio::time::Instant;
 use tonic::{Response, Status};
 
@@ -138,10 +138,7 @@ impl Backups {
     /// Checks that the metadata in the snapshot has exactly the shards that were captured. Shards are
     /// never removed or closed, so it does if the metadata before and after the snapshot agree.
     async fn check_shards_unchanged(&self, before: &ShardsByState) -> Result<(), BackupError> {
-        let meta = &self.gateway.groups.meta;
-        if meta.has_feature(Feature::Placement) {
-            meta.confirm().await?;
-        }
+        self.gateway.groups.meta.confirm().await?;
         match self.shards_by_state() == *before {
             true => Ok(()),
             false => Err(BackupError::Unavailable(
@@ -164,13 +161,6 @@ impl Backups {
         for (id, leader) in [meta].into_iter().chain(shards) {
             let no_leader = || BackupError::Unavailable(format!("{id} has no leader"));
             let leader = leader.ok_or_else(no_leader)?;
-            let report = gateway.cluster.view.report(leader);
-            if report.is_some_and(|it| !Feature::Restore.is_enabled_at(it.feature_level)) {
-                return Err(BackupError::Rejected(format!(
-                    "node {leader} runs a version of Squorum that does not support backups; \
-                     upgrade every node first"
-                )));
-            }
             leaders.entry(leader).or_default().push(id);
         }
         Ok(leaders)

@@ -28,7 +28,7 @@ impl Backups {
         let gateway = &self.gateway;
         let membership = gateway.cluster.membership.get();
         let members = membership.active().count().max(1);
-        let replicas = membership.policy().replicas_max.min(members);
+        let replicas = membership.placement.factor().get().min(members);
         let share_bytes = plan.bytes.saturating_mul(replicas as u64) / members as u64;
         // The metadata is stored twice, because it is staged before it replaces the definitions.
         let stored_bytes = share_bytes

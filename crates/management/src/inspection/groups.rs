@@ -5,12 +5,12 @@ use squorum_proto::gateway::{GroupList, GroupSummary, ListGroupsRequest};
 use squorum_queue::{PeekedGroup, peek_groups};
 use squorum_store::{StateStore, Store, StoreError};
 use squorum_types::service::{QueueInfo, ServiceError};
-use squorum_types::{Feature, MessageId, NodeId, PartitionId, ShardId, Timestamp};
+use squorum_types::{MessageId, NodeId, PartitionId, ShardId, Timestamp};
 use tokio::time::Instant;
 
 use super::peek;
 use squorum_node::encryption::id_and_sent_at;
-use squorum_node::error::{internal, unavailable};
+use squorum_node::error::unavailable;
 use squorum_node::operations::TOO_MANY_PEEKS;
 use squorum_node::routing;
 
@@ -82,18 +82,6 @@ impl Inspector {
         request: ListGroupsRequest,
     ) -> Result<GroupList, ServiceError> {
         let deadline = self.gateway.request_deadline();
-        let shard = self.gateway.find_shard(partition)?;
-        if !shard.has_feature(Feature::MessageActions) {
-            // The leader may run a version that cannot list groups, so use the local replica.
-            let share = self.gateway.admit_peek(partition.queue, deadline).await;
-            let _share = share.ok_or(unavailable(TOO_MANY_PEEKS))?;
-            let read = move |store: &StateStore, shard| read(store, shard, partition, &request);
-            let list = self
-                .gateway
-                .inspect_replica(shard.id, partition, read)
-                .await;
-            return list.ok_or_else(|| internal("could not read the message groups"));
-        }
         let local = || self.list_groups_locally(partition, request.clone(), deadline);
         let remote = async |leader| {
             let list = self

@@ -13,8 +13,7 @@ pub struct PartitionPlacement {
     pub shard: ShardId,
     /// The leader of the shard according to the node that handled the request, if known.
     pub leader: Option<NodeId>,
-    /// Whether new messages are spread over the partition. `None` if the queue is a FIFO queue or
-    /// the cluster has no replication factor.
+    /// Whether new messages are spread over the partition. `None` if the queue is a FIFO queue.
     pub is_active: Option<bool>,
 }
 
@@ -32,15 +31,7 @@ impl Inspector {
             name,
         };
         let queue = self.gateway.groups.meta.find(&key).await?;
-        let can_widen = self
-            .gateway
-            .cluster
-            .membership
-            .get()
-            .policy()
-            .stores_queue_shards;
-        let active_count =
-            (can_widen && !queue.attributes.is_fifo()).then(|| queue.active_partitions());
+        let active_count = (!queue.attributes.is_fifo()).then(|| queue.active_partitions());
         let places = queue.partitions(self.gateway.cluster.shard_count).map(
             async |Partition { id, shard }| {
                 let leader = match self.gateway.groups.shards.get(shard) {

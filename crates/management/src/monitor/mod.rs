@@ -14,8 +14,8 @@
 //!  outcomes     keeps the counts of topics and functions at the same interval
 //! ```
 //!
-//! Nothing here is replicated, and nothing needs a quorum. Without a replication factor, every node
-//! reaches its own conclusions. With one, a few nodes do so for all of them (see `remote`).
+//! Nothing here is replicated, and nothing needs a quorum. A few nodes reach their own
+//! conclusions, and the others ask one of them (see `remote`).
 
 mod catalog;
 mod collector;

@@ -40,8 +40,7 @@ pub struct Observation {
     pub messages: MessageTotals,
     pub discards: Discards,
     pub encryption: EncryptionObservation,
-    /// `None` below feature level 14.
-    pub scrub: Option<squorum_proto::cluster::ScrubReport>,
+    pub scrub: squorum_proto::cluster::ScrubReport,
     pub queues: QueuesByName,
     pub push: PushObservation,
 }

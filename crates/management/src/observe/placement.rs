@@ -1,4 +1,4 @@
-//! Collects the metrics of a cluster that has a replication factor.
+//! Collects the metrics of the placement.
 
 use super::Observer;
 use squorum_cluster::PlacementStatus;
@@ -14,18 +14,17 @@ pub struct PlacementObservation {
 }
 
 impl Observer {
-    /// Returns `None` if the cluster has no replication factor.
-    pub fn observe_placement(&self) -> Option<PlacementObservation> {
-        let cluster = self.node.members.placement_status()?;
+    pub fn observe_placement(&self) -> PlacementObservation {
+        let cluster = self.node.members.placement_status();
         let replicas = self.gateway.groups.shards.replicas();
         let own = Some(self.node.members.node_id());
         let led = replicas
             .iter()
             .filter(|it| it.group.leadership().leader == own);
-        Some(PlacementObservation {
+        PlacementObservation {
             cluster,
             replica_count: replicas.len() as u32,
             leader_count: led.count() as u32,
-        })
+        }
     }
 }

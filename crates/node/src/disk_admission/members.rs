@@ -46,9 +46,7 @@ impl DiskAdmission {
     /// node's disk is nearly full or a node that shares a shard with it is in standby.
     pub(crate) fn measure_shards(&self) {
         let (placement, node) = (&self.membership.get().placement, self.view.node());
-        if !placement.policy().reads_remote_replicas
-            || !is_due(&mut self.last.lock().measured_at, MEASURE_INTERVAL)
-        {
+        if !is_due(&mut self.last.lock().measured_at, MEASURE_INTERVAL) {
             return;
         }
         let disks = &self.members();
@@ -105,11 +103,8 @@ impl DiskAdmission {
         let others = alive.iter().filter(|node| **node != self.view.node());
         let others = others.filter_map(|node| {
             let report = self.view.report(*node)?;
-            // Ignore a disk size of 0. Some file systems report this, and nodes that run an older
-            // version pass it on unchanged.
-            let disk = report.disk.filter(|disk| disk.total_bytes > 0)?;
-            // Nodes that run the first release of Squorum do not report their usable space. For
-            // those nodes, we estimate it from their free and total space.
+            let disk = report.disk?;
+            // A node that is still starting reports only its free and total space.
             let estimate = || Budget::estimate_peer_usable_bytes(disk.free_bytes, disk.total_bytes);
             Some(ReportedDisk {
                 disk: MemberDisk {

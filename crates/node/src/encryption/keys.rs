@@ -135,11 +135,9 @@ impl Encryptor {
         });
         newest.await.map_err(|error| match error {
             ChangeError::Store(error) => error,
-            ChangeError::Conflict | ChangeError::FeatureNotEnabled | ChangeError::Quota(_) => {
-                RecordError::Unavailable {
-                    reason: "the account's encryption key has not been created yet",
-                }
-            }
+            ChangeError::Conflict | ChangeError::Quota(_) => RecordError::Unavailable {
+                reason: "the account's encryption key has not been created yet",
+            },
         })
     }
 
@@ -158,13 +156,18 @@ impl Encryptor {
 
     /// Creates a new version of an account key and returns its name. Subsequent messages are
     /// encrypted with the new version.
-    pub async fn rotate_account_key(&self, account: &AccountId) -> Result<String, ChangeError> {
+    ///
+    /// Returns `None` if encryption at rest is not enabled.
+    pub async fn rotate_account_key(
+        &self,
+        account: &AccountId,
+    ) -> Result<Option<String>, ChangeError> {
         if self
             .records
             .get::<EncryptionRecord>(&RecordKey::encryption())?
             .is_none()
         {
-            return Err(ChangeError::FeatureNotEnabled);
+            return Ok(None);
         }
         let newest = self.newest_account_key(account).await?;
         let number = newest.number + 1;
@@ -176,7 +179,7 @@ impl Encryptor {
         self.records
             .commit(self.new_account_key(account, number).0)
             .await?;
-        Ok(format!("{account}/{number}"))
+        Ok(Some(format!("{account}/{number}")))
     }
 
     /// Returns the account key with this name, or `None` if the cluster has no such key.

@@ -10,7 +10,7 @@ use squorum_proto::queue::{Credit, GrantCredit, ReportCredit};
 use squorum_queue::CreditNotice;
 use squorum_types::controls::{Controls, PREFIX};
 use squorum_types::service::{QueueInfo, ServiceError};
-use squorum_types::{Feature, PartitionId, QueueId, QueueTags};
+use squorum_types::{PartitionId, QueueId, QueueTags};
 use tokio::time::{Instant, sleep};
 
 use crate::error::{internal, unavailable};
@@ -23,9 +23,7 @@ const REPORT_PAUSE: Duration = Duration::from_millis(10);
 impl Gateway {
     /// Parses the controls among tags that the front end has validated. Returns `None` if there are none.
     pub(super) fn controls_in(&self, tags: &QueueTags) -> Result<Option<Controls>, ServiceError> {
-        if !tags.keys().any(|key| key.starts_with(PREFIX))
-            || !self.groups.meta.has_feature(Feature::Controls)
-        {
+        if !tags.keys().any(|key| key.starts_with(PREFIX)) {
             return Ok(None);
         }
         let controls = Controls::from_tags(tags).map(Some);

@@ -7,7 +7,7 @@ use squorum_meta::plan::{self, OpenShards};
 use squorum_meta::{Placement, QueueKey, read};
 use squorum_topics::records;
 use squorum_types::service::{CreationPermit, NewResource, Quotas, ServiceError};
-use squorum_types::{Caller, GroupId, QueueAttributes, QueueId, QueueName, ShardId};
+use squorum_types::{Caller, GroupId, QueueAttributes, QueueName, ShardId};
 use tokio::time::timeout;
 
 use crate::error::failed_read;
@@ -17,7 +17,7 @@ use crate::quotas::{MetadataReservation, REJECT_AGE_MAX};
 /// The partitions of a queue that is being created. Keep this until the queue has been created.
 pub(super) struct NewPartitions {
     pub(super) count: u16,
-    /// The shard of each partition, or empty if the shards are computed from the queue's ID.
+    /// The shard of each partition.
     pub(super) shards: Vec<ShardId>,
     _creation: Arc<()>,
 }
@@ -28,49 +28,39 @@ impl Gateway {
         name: &QueueName,
         attributes: &QueueAttributes,
     ) -> Result<NewPartitions, ServiceError> {
-        let (cluster, membership) = (&self.cluster, self.cluster.membership.get());
+        let membership = self.cluster.membership.get();
         let node_count = u16::try_from(membership.active().count()).unwrap_or(u16::MAX);
-        let count =
-            plan::partition_count(attributes, cluster.shard_count, node_count, cluster.cores);
-        let concurrent = Arc::strong_count(&self.dispatch.creations) as u64 - 1;
-        let mut new = NewPartitions {
-            count: if name.is_internal() { 1 } else { count },
-            shards: Vec::new(),
-            _creation: Arc::clone(&self.dispatch.creations),
+        let (factor, cores) = (membership.placement.factor(), self.cluster.cores);
+        let count = match name.is_internal() {
+            true => 1,
+            false => plan::partition_count(attributes, factor, node_count, cores),
         };
+        let concurrent = Arc::strong_count(&self.dispatch.creations) as u64 - 1;
+        let creation = Arc::clone(&self.dispatch.creations);
         // This predicts the queue's ID, which determines where its partitions start.
         let next_id = read::next_queue_id(&self.groups.store).map_err(failed_read)?;
-        let id = QueueId(next_id.0 + concurrent);
-        if let Some(open) = self.open_shards(&membership.placement) {
-            if !name.is_internal() {
-                new.count = open.partition_count(attributes, node_count, count);
-            }
-            new.shards = open.choose(&[], new.count, id.0);
-            new.count = (new.shards.len() as u16).max(1);
-        } else if !name.is_internal() && !attributes.is_fifo() {
-            let members = Vec::from_iter(membership.active_set());
-            new.count = plan::partitions_for_every_leader(id, cluster.shard_count, &members);
-        }
-        Ok(new)
+        let open = self.open_shards(&membership.placement);
+        let shards = open.choose(&[], count, next_id.0 + concurrent);
+        Ok(NewPartitions {
+            count: (shards.len() as u16).max(1),
+            shards,
+            _creation: creation,
+        })
     }
 
     pub(super) fn choose_topic_shard(&self, topic_id: u128) -> Option<ShardId> {
         let membership = self.cluster.membership.get();
-        let open = self.open_shards(&membership.placement)?;
+        let open = self.open_shards(&membership.placement);
         open.choose(&[], 1, topic_id as u64).pop()
     }
 
-    /// Returns `None` if the shards are computed instead of chosen.
-    fn open_shards<'a>(&self, placement: &'a Placement) -> Option<OpenShards<'a>> {
+    fn open_shards<'a>(&self, placement: &'a Placement) -> OpenShards<'a> {
         let is_available = |shard| {
             self.cluster
                 .view
                 .is_group_available(GroupId::for_shard(shard))
         };
-        placement
-            .policy()
-            .stores_queue_shards
-            .then(|| OpenShards::new(placement, is_available))
+        OpenShards::new(placement, is_available)
     }
 
     async fn creation_permit(

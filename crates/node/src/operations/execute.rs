@@ -128,9 +128,6 @@ impl Gateway {
     /// this node has not learned of the partition yet.
     pub fn find_shard(&self, partition: PartitionId) -> Result<&ShardHandle, ServiceError> {
         let count = self.cluster.shard_count;
-        if !self.cluster.membership.get().policy().stores_queue_shards {
-            return self.groups.shards.require(partition.shard(count));
-        }
         let queue = self.groups.meta.queue(partition.queue)?;
         let queue = queue.ok_or(ServiceError::QueueDoesNotExist)?;
         let found = queue.partition(partition.index, count);

@@ -23,7 +23,6 @@ use tokio::time::timeout;
 use super::send::reported_id;
 use crate::disk_admission::DiskReservation;
 use crate::encryption::{MessageKey, encode_cause};
-use crate::error::unavailable;
 use crate::operations::Gateway;
 use crate::quotas::Reservation;
 use crate::requests::{RequestOptions, unexpected};
@@ -46,11 +45,6 @@ impl Gateway {
         caller: &Caller,
         publish: &Publish,
     ) -> Result<Vec<SentMessage>, ServiceError> {
-        if !self.groups.shards.all_have(Feature::Topics) {
-            return Err(unavailable(
-                "topics are not available until every shard has finished upgrading",
-            ));
-        }
         let topic_shard = self.topic_shard(publish);
         let mut admitted = Admitted::default();
         let command = self
@@ -269,7 +263,6 @@ impl Gateway {
             .deduplication_key(queue.deduplication_key)?;
         let hash = routing::deduplication_hash(queue, key.as_deref(), group_id, deduplication_id);
         let cause = recipient.cause.as_ref();
-        let cause = cause.filter(|_| self.groups.meta.has_feature(Feature::Causes));
         Ok(proto::Recipient {
             cause: cause.map_or_else(Bytes::new, |it| encode_cause(it, message_key)),
             partition: Some(partition.id.into()),

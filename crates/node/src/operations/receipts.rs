@@ -11,7 +11,7 @@ use squorum_proto::queue::{ChangeVisibility, Delete, DeliveryReference, Visibili
 use squorum_types::cause::{Cause, CauseKind};
 use squorum_types::controls::Controls;
 use squorum_types::service::{ChangeVisibilityEntry, MessageError, QueueInfo, ServiceError};
-use squorum_types::{Feature, PartitionId, QueueId, ReceiptHandle, lease_handle};
+use squorum_types::{PartitionId, QueueId, ReceiptHandle, lease_handle};
 
 use super::execute::{entry_results, message_error};
 use crate::encryption::encode_cause;
@@ -111,16 +111,12 @@ impl Gateway {
         queue: &Arc<QueueInfo>,
         entries: &[ChangeVisibilityEntry],
     ) -> Result<Vec<Result<(), MessageError>>, ServiceError> {
-        // A shard that has yet to follow the cluster to this level ignores the condition.
-        let has_leases = self.groups.meta.has_feature(Feature::LeaseHandles);
-        let leased = |position: usize| {
-            lease_handle::receipt_handle(&entries[position].handle).filter(|_| has_leases)
-        };
+        let leased = |position: usize| lease_handle::receipt_handle(&entries[position].handle);
         let handles = entries.iter().enumerate();
         let handles = handles.map(|(position, entry)| leased(position).unwrap_or(&entry.handle));
         let (by_partition, mut results) = self.group_handles(queue, handles)?;
         for (entry, result) in entries.iter().zip(&mut results) {
-            if has_leases && entry.handle == lease_handle::PROBE {
+            if entry.handle == lease_handle::PROBE {
                 *result = Ok(());
             }
         }
@@ -164,9 +160,7 @@ impl Gateway {
     /// Encodes the error of each entry. Returns an empty list if the shards have no use for them.
     async fn causes_of(&self, queue: &QueueInfo, entries: &[ChangeVisibilityEntry]) -> Vec<Bytes> {
         let is_stored = queue.attributes.redrive_policy.is_some();
-        if !self.groups.meta.has_feature(Feature::Causes)
-            || (!is_stored && queue.controls == Controls::default())
-        {
+        if !is_stored && queue.controls == Controls::default() {
             return Vec::new();
         }
         // The change must not fail for lack of a key, so the text is left out in that case.

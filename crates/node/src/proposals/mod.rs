@@ -21,5 +21,5 @@ pub use self::delays::Delays;
 pub use self::leader::{Client, LeaderClient, PeekQuery};
 pub use self::meta::MetaHandle;
 pub use self::pause::{Pause, ProposalGate};
-pub(crate) use self::proposer::Proposer;
 pub use self::proposer::ProposerHandle;
+pub(crate) use self::proposer::{Proposer, ShardLevel};

@@ -13,12 +13,15 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use prost::Message;
 use squorum_cluster::LogClock;
 use squorum_consensus::{Group, ProposeError};
+use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
+use squorum_proto::queue::{Command, OpenSession, RaiseFeatureLevel};
 use squorum_queue::CommandOutcome;
-use squorum_types::{PartitionId, Timestamp};
-use tokio::sync::{mpsc, oneshot};
+use squorum_types::{Entropy, PartitionId, Timestamp};
+use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout};
 
 use super::batch::{Batch, CommandResponse, SubmitError, SubmittedBatch};
@@ -57,6 +60,14 @@ pub struct ProposerHandle {
     arrivals: Arrivals,
     pub gate: ProposalGate,
     pub(crate) moves: MoveAllowance,
+    level: ShardLevel,
+}
+
+/// The feature level of a replica, and the level below which the shard accepts no commands.
+#[derive(Clone, Debug)]
+pub(crate) struct ShardLevel {
+    pub(crate) current: watch::Receiver<u32>,
+    pub(crate) required: u32,
 }
 
 #[derive(Debug)]
@@ -69,6 +80,39 @@ impl ProposerHandle {
     /// Proposes the commands in `batch`. Fails if this node is not the leader. Dropping the future
     /// does not cancel the commands.
     pub(crate) async fn submit(&self, batch: Batch) -> SubmittedBatch {
+        if self.level() < self.level.required {
+            return Err(SubmitError::NotLeader { leader: None });
+        }
+        self.submit_at_any_level(batch).await
+    }
+
+    pub(crate) fn level(&self) -> u32 {
+        *self.level.current.borrow()
+    }
+
+    /// Raises the shard's feature level. The command gets a session of its own, because the gateway's
+    /// session may be waiting for this level.
+    pub(crate) async fn raise_level(&self, level: u32, entropy: &dyn Entropy) -> SubmittedBatch {
+        let operations = [
+            Operation::OpenSession(OpenSession {}),
+            Operation::RaiseFeatureLevel(RaiseFeatureLevel { level }),
+        ];
+        let commands = (1..).zip(operations).map(|(number, operation)| Command {
+            number,
+            restore_number: 0,
+            operation: Some(operation),
+        });
+        let mut session = [0; 8];
+        entropy.fill(&mut session);
+        let batch = Batch {
+            session: u64::from_le_bytes(session),
+            commands: commands.map(|it| it.encode_to_vec().into()).collect(),
+            ..Batch::default()
+        };
+        self.submit_at_any_level(batch).await
+    }
+
+    async fn submit_at_any_level(&self, batch: Batch) -> SubmittedBatch {
         let (reply, response) = oneshot::channel();
         let submission = Submission { batch, reply };
         let sent = self.submissions.send(submission).await;
@@ -143,7 +187,7 @@ impl Proposer {
     pub(crate) fn new(
         group: Group<Outcomes>,
         readiness: ReadinessIndex,
-        arrivals: Arrivals,
+        (arrivals, level): (Arrivals, ShardLevel),
         load: LoadMeter,
         log_clock: LogClock,
         delays: Delays,
@@ -173,6 +217,7 @@ impl Proposer {
                 arrivals,
                 gate,
                 moves,
+                level,
             },
         )
     }
@@ -402,5 +447,22 @@ pub(crate) fn submit_error(error: &ProposeError) -> SubmitError {
         ProposeError::Overloaded => SubmitError::NotLeader { leader: None },
         ProposeError::OutcomeUnknown { .. } => SubmitError::OutcomeUnknown,
         ProposeError::Stopped | ProposeError::TooLarge { .. } => SubmitError::Stopped,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_clock_jumps_only_after_an_idle_period_or_in_a_new_term() {
+        let at = |term, ms| TermTime {
+            term,
+            clock_restore: 0,
+            at: Timestamp(ms),
+        };
+        assert!(!at(1, 0).may_jump_to(at(1, IDLE_MS - 1)));
+        assert!(at(1, 0).may_jump_to(at(1, IDLE_MS)));
+        assert!(at(1, 0).may_jump_to(at(2, 1)));
     }
 }

@@ -13,12 +13,6 @@ use super::{RecordStore, record_error};
 #[async_trait]
 impl Identities for RecordStore {
     async fn access(&self) -> Result<Access, RecordError> {
-        if !self.stores_records() {
-            return Ok(Access {
-                state: AccessState::Open,
-                revision: 0,
-            });
-        }
         let age = self.age_max(self.access_now()?.state);
         self.meta
             .wait_until_fresh(age)

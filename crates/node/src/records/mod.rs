@@ -19,7 +19,7 @@ use squorum_records::TypedRecords;
 use squorum_records::{Change, ChangeError, RecordError, RecordKey, Records};
 use squorum_store::{StateStore, StoreError};
 use squorum_types::service::ServiceError;
-use squorum_types::{Entropy, Feature, GroupId, Timestamp};
+use squorum_types::{Entropy, GroupId, Timestamp};
 use tokio::time::{Instant, sleep};
 
 pub(crate) use self::rows::{encrypt_row, is_secret};
@@ -75,13 +75,7 @@ impl Records for RecordStore {
 
     async fn commit(&self, change: Change) -> Result<(), ChangeError> {
         if change.affects_only_topics() {
-            return match Feature::Topics.is_enabled_at(self.feature_level()) {
-                true => self.change_records(change).await,
-                false => Err(ChangeError::FeatureNotEnabled),
-            };
-        }
-        if !self.stores_records() {
-            return Err(ChangeError::FeatureNotEnabled);
+            return self.change_records(change).await;
         }
         // While authentication is disabled, members keep serving requests with older metadata than
         // they otherwise would. If this change affects the authentication state, we therefore have
@@ -142,18 +136,10 @@ impl RecordStore {
 
     /// Returns the time for which the metadata has been too old to authorize requests.
     pub(crate) fn outdated_for(&self) -> Duration {
-        match self.access_now() {
-            Ok(access) if self.stores_records() => {
-                let age = self.meta.unconfirmed_for();
-                age.saturating_sub(self.age_max(access.state))
-            }
-            _ => Duration::ZERO,
-        }
-    }
-
-    /// Returns `true` if the feature level allows the metadata group to store records.
-    pub fn stores_records(&self) -> bool {
-        self.meta.has_feature(Feature::Records)
+        self.access_now().map_or(Duration::ZERO, |access| {
+            let age = self.meta.unconfirmed_for();
+            age.saturating_sub(self.age_max(access.state))
+        })
     }
 
     /// Proposes a change and waits until the local replica has applied it.
@@ -165,9 +151,6 @@ impl RecordStore {
         match self.meta.propose(&command).await.map_err(record_error)? {
             Outcome::Records(RecordsOutcome::Changed { .. }) => Ok(()),
             Outcome::Records(RecordsOutcome::Stale) => Err(ChangeError::Conflict),
-            Outcome::Records(RecordsOutcome::FeatureNotEnabled) => {
-                Err(ChangeError::FeatureNotEnabled)
-            }
             other => Err(record_error(unexpected_outcome(&other)).into()),
         }
     }

@@ -6,13 +6,13 @@ use std::time::Duration;
 use squorum_cluster::{ClusterPeers, stopped};
 use squorum_proto::cluster::ScrubReport;
 use squorum_store::Store;
-use squorum_types::Feature;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::pass::Pass;
 use super::rebuild::may_rebuild;
 use crate::operations::{Gateway, WeakGateway};
+use crate::replicas::StorageFormats;
 
 const INTERVAL: Duration = Duration::from_millis(500);
 const RETRY_PAUSE: Duration = Duration::from_secs(30);
@@ -20,6 +20,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(30);
 pub(crate) struct Scrubber {
     pub(crate) gateway: WeakGateway,
     pub(crate) members: ClusterPeers,
+    pub(crate) formats: StorageFormats,
 }
 
 impl Scrubber {
@@ -32,14 +33,11 @@ impl Scrubber {
         }
     }
 
-    /// Waits for the next round in which the cluster's feature level allows scrubbing.
+    /// Waits for the next round in which the store can replace damaged bodies with stubs.
     async fn next_round(&self) -> Arc<Gateway> {
         loop {
             sleep(INTERVAL).await;
-            let is_enabled = |it: &Arc<Gateway>| {
-                Feature::Repair.is_enabled_at(it.groups.meta.stored_level.get())
-            };
-            if let Some(gateway) = self.gateway.get().filter(is_enabled) {
+            if let Some(gateway) = self.gateway.get().filter(|_| self.formats.has_stubs()) {
                 return gateway;
             }
         }
@@ -116,12 +114,9 @@ impl Gateway {
         self.damage.observe_request(numbers.max().unwrap_or(0));
     }
 
-    /// Returns `true` if every member has completed the pass `number` and lacks no body, or if the
-    /// feature level does not allow scrubbing yet.
+    /// Returns `true` if every member has completed the pass `number` and lacks no body.
     pub fn has_every_body(&self, number: u64) -> bool {
-        let Some(own) = self.scrub_report(0) else {
-            return true;
-        };
+        let own = self.scrub_report(0);
         let is_complete = |it: &ScrubReport| {
             it.completed_pass >= number && it.damaged_message_count + it.unresolved_messages == 0
         };
@@ -134,14 +129,12 @@ impl Gateway {
         is_complete(&own) && reports.all(|it| it.is_some_and(|it| it.scrub.iter().any(is_complete)))
     }
 
-    /// Returns `None` if the feature level does not allow scrubbing yet.
-    pub fn scrub_report(&self, messages_max: usize) -> Option<ScrubReport> {
+    pub fn scrub_report(&self, messages_max: usize) -> ScrubReport {
         let log = self.groups.log.health();
-        let is_enabled = self.groups.meta.has_feature(Feature::Repair);
-        is_enabled.then(|| ScrubReport {
+        ScrubReport {
             damaged_segments: log.damaged_segments as u32,
             discarded_segments: log.discarded_segments,
             ..self.damage.report(messages_max)
-        })
+        }
     }
 }

@@ -9,7 +9,7 @@ use squorum_proto::gateway::{FetchBodiesResponse, FetchedBody, OfferReplicaReque
 use squorum_queue::{FoundBody, find_body};
 use squorum_store::stub::BodyId;
 use squorum_store::{StateStore, Store, StoreError};
-use squorum_types::{Feature, GroupId, NodeId, ShardId};
+use squorum_types::{GroupId, NodeId, ShardId};
 use tokio::time::Instant;
 
 use super::fetch::STUBS_PER_REQUEST;
@@ -36,9 +36,6 @@ impl Gateway {
     /// Offers a replica that has moved away to the nodes that hold the shard now. Returns `true` if
     /// none of the running ones needs it any more.
     pub(crate) async fn offer_replica(&self, shard: ShardId) -> bool {
-        if !self.groups.meta.has_feature(Feature::Repair) {
-            return true;
-        }
         let mut holders = self.other_holders(shard);
         holders.retain(|node| self.cluster.view.is_alive(*node));
         let deadline = Instant::now() + self.time_limits().scale(OFFER_TIMEOUT);

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -15,14 +14,12 @@ use squorum_types::{PartitionId, ShardId};
 /// first that receive a message.
 const PARTITIONS_MAX: usize = 256;
 
-/// The load meter of one replica. It measures nothing until the first sample is taken, so it costs
-/// nothing in a cluster without a replication factor. Cheap to clone.
+/// The load meter of one replica. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LoadMeter(Arc<Shared>);
 
 #[derive(Debug, Default)]
 struct Shared {
-    is_on: AtomicBool,
     sample: Mutex<LoadSample>,
     report: Mutex<Option<ShardLoad>>,
 }
@@ -47,16 +44,11 @@ pub(crate) struct Inflow {
 
 impl LoadMeter {
     pub(crate) fn add_busy(&self, time: Duration) {
-        if self.0.is_on.load(Ordering::Relaxed) {
-            self.0.sample.lock().busy += time;
-        }
+        self.0.sample.lock().busy += time;
     }
 
     /// Records an entry that this node proposed to `shard`.
     pub(crate) fn record(&self, shard: ShardId, entry: &Entry) {
-        if !self.0.is_on.load(Ordering::Relaxed) {
-            return;
-        }
         let sample = &mut *self.0.sample.lock();
         sample.entries += 1;
         for command in entry.batches.iter().flat_map(|batch| &batch.commands) {
@@ -67,7 +59,6 @@ impl LoadMeter {
 
     /// Returns the measurements since the previous call.
     pub(crate) fn take_sample(&self) -> LoadSample {
-        self.0.is_on.store(true, Ordering::Relaxed);
         std::mem::take(&mut self.0.sample.lock())
     }
 

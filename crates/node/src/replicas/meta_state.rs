@@ -1,6 +1,7 @@
 //! Connects the metadata state machine to the consensus layer.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 use prost::Message;
@@ -55,12 +56,21 @@ pub(crate) struct MetaState {
 /// Notifiers that wake the workers responsible for metadata tasks. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TaskNotifiers {
+    /// A counter that increases whenever work items may have been added.
+    pub(crate) work_version: Arc<AtomicU64>,
     /// Wakes the controller, which propagates queue changes to the shards, when it has new work.
     pub(crate) work: Arc<Notify>,
     /// Wakes the worker that runs move tasks whenever one of those tasks changes.
     pub(crate) moves: Arc<Notify>,
     /// Wakes the waiting long polls when a queue gains partitions.
     pub(crate) routing: watch::Sender<()>,
+}
+
+impl TaskNotifiers {
+    fn announce_work(&self) {
+        self.work_version.fetch_add(1, Ordering::Release);
+        self.work.notify_one();
+    }
 }
 
 impl MetaState {
@@ -182,7 +192,7 @@ impl ReplicatedState for MetaState {
             self.directory.invalidate(&change.key);
         }
         if std::mem::take(&mut self.has_new_work) {
-            self.notifiers.work.notify_one();
+            self.notifiers.announce_work();
         }
         if std::mem::take(&mut self.moves_changed) {
             self.notifiers.moves.notify_one();
@@ -198,6 +208,7 @@ impl ReplicatedState for MetaState {
         }
         if let Some(restore) = self.new_restore.take() {
             self.directory.clear();
+            self.notifiers.announce_work();
             self.fence.publish(&restore);
         }
         self.publish_feature_level();
@@ -213,7 +224,7 @@ impl ReplicatedState for MetaState {
         self.fence.publish(&RestoreState::read(store)?);
         self.usage.iter().try_for_each(|usage| usage.load(store))?;
         self.recent.clear();
-        self.notifiers.work.notify_one();
+        self.notifiers.announce_work();
         self.notifiers.moves.notify_one();
         self.notifiers.routing.send_replace(());
         Ok(())

@@ -1,6 +1,7 @@
 //! Lets the store and the log use the formats that the feature level allows.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use squorum_log::Log;
 use squorum_queue::describe_row;
@@ -15,15 +16,16 @@ pub(crate) struct StorageFormats {
     log: Log,
     /// Whether the node has learned the feature level of its cluster.
     is_known: Arc<watch::Sender<bool>>,
+    has_stubs: Arc<AtomicBool>,
 }
 
 impl StorageFormats {
     pub(crate) fn new(store: StateStore, log: Log) -> StorageFormats {
-        let is_known = Arc::default();
         StorageFormats {
             store,
             log,
-            is_known,
+            is_known: Arc::default(),
+            has_stubs: Arc::default(),
         }
     }
 
@@ -33,11 +35,16 @@ impl StorageFormats {
         if Feature::Repair.is_enabled_at(level) {
             self.store.enable_stubs(describe_row);
             self.log.enable_seals();
+            self.has_stubs.store(true, Ordering::Relaxed);
             self.mark_known();
         }
         if Feature::BodyFiles.is_enabled_at(level) {
             self.store.enable_body_files();
         }
+    }
+
+    pub(crate) fn has_stubs(&self) -> bool {
+        self.has_stubs.load(Ordering::Relaxed)
     }
 
     pub(crate) fn mark_known(&self) {

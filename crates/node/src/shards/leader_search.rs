@@ -12,7 +12,7 @@ use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use squorum_consensus::Leadership;
 use squorum_proto::gateway::{FindLeaderRequest, ShardLeader};
-use squorum_types::{Feature, NodeId};
+use squorum_types::NodeId;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
@@ -45,11 +45,9 @@ impl LeaderHint {
         self.leadership.subscribe()
     }
 
-    /// Returns a lower bound on the shard's feature level. A node can lack a replica only if the
-    /// placement is stored, and nothing uses such a shard before it has reached that level.
+    /// Returns the highest feature level that a replica has reported.
     pub(super) fn feature_level(&self) -> u32 {
-        let reported = self.feature_level.load(Ordering::Relaxed);
-        reported.max(Feature::Placement.level())
+        self.feature_level.load(Ordering::Relaxed)
     }
 
     pub(super) fn request_search(&self) {

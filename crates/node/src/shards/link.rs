@@ -181,7 +181,8 @@ impl Link {
     /// Returns `true` if it is safe to propose commands that need `feature`.
     pub fn has_feature(&self, feature: Feature) -> bool {
         let local = self.with_current(|replica| replica.level());
-        let is_enabled = feature.is_enabled_at(local.unwrap_or_else(|| self.hint.feature_level()));
+        let level = local.unwrap_or_else(|| self.hint.feature_level());
+        let is_enabled = feature.is_enabled_at(level);
         if !is_enabled {
             self.search_leader();
         }

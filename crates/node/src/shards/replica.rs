@@ -9,7 +9,7 @@ use squorum_types::{GroupId, PartitionId, ShardId};
 use tokio::sync::watch;
 
 use super::ShardHandle;
-use crate::proposals::{Proposer, ProposerHandle};
+use crate::proposals::{Proposer, ProposerHandle, ShardLevel};
 use crate::replicas::{
     Arrivals, Digests, GroupParts, Incidents, LoadMeter, Outcomes, ReadinessIndex, ShardState,
 };
@@ -32,9 +32,6 @@ pub struct Replica {
     pub(crate) arrivals: Arrivals,
     pub(crate) incidents: Incidents,
     pub(crate) load: LoadMeter,
-    /// The feature level of the replica. It is safe to propose any command that this level enables,
-    /// regardless of which node is the leader.
-    pub(crate) feature_level: watch::Receiver<u32>,
     /// The proposer, which accepts batches from all gateways while this node is the leader.
     pub proposer: ProposerHandle,
     /// Stops the replica's tasks. Each of them holds a receiver until it has ended.
@@ -57,8 +54,11 @@ impl Replica {
             digests.clone(),
             log_clock.clone(),
         )?;
-        let (transfers, feature_level) = (state.watch_transfers(), state.watch_feature_level());
-        let pending_copies = state.watch_pending_copies();
+        let (transfers, pending_copies) = (state.watch_transfers(), state.watch_pending_copies());
+        let level = ShardLevel {
+            current: state.watch_feature_level(),
+            required: shard.context.required_level,
+        };
         let (arrivals, incidents, load) = (state.arrivals(), state.incidents(), state.load());
         let group = parts
             .start_group(GroupId::for_shard(shard.id), state)
@@ -66,7 +66,7 @@ impl Replica {
         let (run, proposer) = Proposer::new(
             group.clone(),
             readiness.clone(),
-            arrivals.clone(),
+            (arrivals.clone(), level),
             load.clone(),
             log_clock.clone(),
             shard.context.delays.clone(),
@@ -83,7 +83,6 @@ impl Replica {
             arrivals,
             incidents,
             load,
-            feature_level,
             proposer,
             stop: watch::Sender::new(false),
             node_shutdown: shard.context.shutdown.clone(),
@@ -92,9 +91,10 @@ impl Replica {
         Ok(replica)
     }
 
-    /// Returns the feature level of the replica.
+    /// Returns the feature level of the replica. It is safe to propose any command that this level
+    /// enables, regardless of which node is the leader.
     pub(crate) fn level(&self) -> u32 {
-        *self.feature_level.borrow()
+        self.proposer.level()
     }
 
     /// Spawns a task that is cancelled when the replica or the node stops.

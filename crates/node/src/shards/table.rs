@@ -28,6 +28,9 @@ pub(crate) struct ShardContext {
     /// partitions. Waiting polls then register again.
     pub(crate) routing: watch::Sender<()>,
     pub(crate) shutdown: watch::Receiver<bool>,
+    /// The feature level that a shard must have before it accepts commands. It is the initial level
+    /// of the cluster, but at least the minimum level.
+    pub(crate) required_level: u32,
 }
 
 /// The handles of all shards, each of which is created on first use. Cheap to clone.
@@ -93,10 +96,17 @@ impl Shards {
 
     /// Returns `true` if every shard that stores queues has enabled `feature`.
     pub(crate) fn all_have(&self, feature: Feature) -> bool {
-        feature.is_enabled_at(self.membership().policy().feature_level_min)
-            || self
-                .iter()
-                .all(|it| it.has_feature(feature) || !it.is_open())
+        self.iter()
+            .all(|it| it.has_feature(feature) || !it.is_open())
+    }
+
+    /// Returns a shard that has a live majority, but whose local replica is below the required
+    /// feature level.
+    pub(crate) fn unconverted(&self) -> Option<&ShardHandle> {
+        self.iter().find(|shard| {
+            let is_low = |it: Arc<Replica>| it.level() < shard.context.required_level;
+            shard.current_replica().is_some_and(is_low) && shard.is_open() && shard.is_available()
+        })
     }
 
     pub fn replica(&self, id: ShardId) -> Option<Arc<Replica>> {

@@ -84,7 +84,7 @@ impl WorkDriver {
         queue: QueueId,
         shard: ShardId,
     ) -> Result<(), ServiceError> {
-        if !self.shards.membership().policy().isolates_shard_failures {
+        if !self.meta.has_work()? {
             return Ok(());
         }
         match self.meta.work_of(queue, WorkKind::Purge)? {

@@ -110,12 +110,14 @@ impl Starting {
 
 /// Logs a warning if the node is configured with a replication factor that its cluster does not use.
 fn warn_if_ignored(configured: Option<ReplicationFactor>, record: &ClusterRecord) {
-    let actual = record.placement.replication_factor;
-    let Some(configured) = configured.filter(|it| Some(*it) != actual) else {
+    let stored = record.placement.replication_factor;
+    let actual = stored.unwrap_or(ReplicationFactor::default_for(
+        record.membership().staying_count(),
+    ));
+    let Some(configured) = configured.filter(|it| *it != actual) else {
         return;
     };
-    let configured = configured.get();
-    let actual = actual.map_or("none".to_owned(), |it| it.get().to_string());
+    let (configured, actual) = (configured.get(), actual.get());
     tracing::warn!(
         "ignoring --replication-factor {configured}, which applies only to a new cluster; this \
          cluster's replication factor is {actual}; to change it, run `squorum cluster set \

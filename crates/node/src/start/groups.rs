@@ -9,7 +9,7 @@ use squorum_log::Log;
 use squorum_meta::command::{Bootstrap, BootstrapOutcome};
 use squorum_meta::{Cluster, ClusterSettings, Command, FeatureLevel, MemberState, Outcome};
 use squorum_store::StateStore;
-use squorum_types::{NodeId, ReceiptHandleKey};
+use squorum_types::{FEATURE_LEVEL_MIN, NodeId, ReceiptHandleKey};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -63,6 +63,7 @@ pub(super) async fn start_groups(
         delays: Delays::new(leaders.peers.clone(), parts.membership.watch()),
         entropy: Arc::clone(&parts.entropy),
         fence: parts.fence.clone(),
+        required_level: record.feature_level.max(FEATURE_LEVEL_MIN),
         metrics: Arc::clone(&parts.metrics),
         routing: parts.routing.clone(),
         shutdown: shutdown.clone(),

@@ -110,13 +110,11 @@ impl InitialRecords<'_> {
             ..EncryptionRecord::default()
         };
         let mut rings = Change::default();
-        if Feature::ClusterKeys.is_enabled_at(self.record.feature_level) {
-            encryption.set_start(EncryptionStart::AtCreation);
-            // The bootstrap command contains a receipt-handle key that is stored in plaintext.
-            // Create the encrypted key rings now, so that the cluster never has to use that key.
-            for purpose in [KeyPurpose::ReceiptHandle, KeyPurpose::Deduplication] {
-                rings = rings.put(&purpose.record_key(), &new_encrypted_ring(self.entropy));
-            }
+        encryption.set_start(EncryptionStart::AtCreation);
+        // The bootstrap command contains a receipt-handle key that is stored in plaintext.
+        // Create the encrypted key rings now, so that the cluster never has to use that key.
+        for purpose in [KeyPurpose::ReceiptHandle, KeyPurpose::Deduplication] {
+            rings = rings.put(&purpose.record_key(), &new_encrypted_ring(self.entropy));
         }
         let change = change.put(&RecordKey::encryption(), &Record::new(encryption));
         let mut records = root_keys.unwrap_or_default();

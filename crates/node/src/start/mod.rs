@@ -1,9 +1,10 @@
 //! Node startup.
 //!
 //! A node first starts serving RPCs from its peers. It then bootstraps or joins its cluster, starts
-//! its Raft groups, and finally creates the gateway and the background workers.
+//! its Raft groups, converts old metadata, and finally creates the gateway and the background workers.
 
 mod cluster;
+mod conversion;
 mod gateway;
 mod groups;
 mod initial_records;
@@ -39,7 +40,6 @@ use crate::quotas::AccountQuotas;
 use crate::repair::IncomingStubs;
 use crate::replicas::{GroupParts, StorageFormats};
 use crate::restore_fence::RestoreFence;
-use crate::workers::bootstrap_shard_levels;
 
 impl Node {
     /// Starts a node on the current Tokio runtime.
@@ -68,6 +68,7 @@ impl Node {
         let mut starting = Starting::serve(options, parts, management)?;
         starting.spawn_disk_worker();
         let joined = starting.join(progress.clone()).await?;
+        unless_removed(&joined, starting.check_members(&joined, &progress)).await?;
         let parts = starting.group_parts(&joined);
         let groups = starting.start_groups(&parts, &joined).await?;
         let meta = Arc::new(groups.meta.clone());
@@ -86,16 +87,10 @@ impl Node {
             let cluster =
                 bootstrap_meta(&groups.meta, record, &membership, &initial_records).await?;
             progress.send_replace(None);
-            if is_bootstrap_node(record, parts.node) {
-                bootstrap_shard_levels(&groups.shards, record.feature_level).await;
-            }
-            Ok::<_, NodeError>(cluster)
+            (starting.convert_metadata(&groups.meta, &joined, &progress)).await?;
+            Ok(cluster)
         };
-        let cluster = tokio::select! {
-            biased;
-            cluster = bootstrapped => cluster?,
-            () = joined.view.wait_until_removed() => return Err(NodeError::Removed),
-        };
+        let cluster = unless_removed(&joined, bootstrapped).await?;
         Ok(starting.finish(joined, parts, groups, cluster))
     }
 }
@@ -225,6 +220,17 @@ impl Starting {
             stop: self.stop,
             tasks: tokio::sync::Mutex::new(self.tasks),
         }
+    }
+}
+
+async fn unless_removed<T>(
+    joined: &Joined,
+    step: impl Future<Output = Result<T, NodeError>>,
+) -> Result<T, NodeError> {
+    tokio::select! {
+        biased;
+        result = step => result,
+        () = joined.view.wait_until_removed() => Err(NodeError::Removed),
     }
 }
 

@@ -15,7 +15,7 @@ use squorum_peer::PeerTls;
 use squorum_proto::cluster::{EncryptionReport, ScrubReport, ShardLoad, ShardSize, SpaceReport};
 use squorum_proto::push::PushReport;
 use squorum_store::Store;
-use squorum_types::{Feature, GroupId, NodeId};
+use squorum_types::{GroupId, NodeId};
 
 use crate::KmsOptions;
 use crate::operations::WeakGateway;
@@ -42,11 +42,6 @@ impl ReportSource for Reports {
     fn groups(&self) -> Vec<GroupReport> {
         let Some(gateway) = self.started.get() else {
             return Vec::new();
-        };
-        let reports_stalls = gateway.groups.meta.has_feature(Feature::Impairment);
-        let report = |group: &RaftGroup, digests: Option<&Digests>| GroupReport {
-            is_stalled: reports_stalls && group.is_stalled(),
-            ..report(group, digests)
         };
         let meta = report(&gateway.groups.meta.group, None);
         let shards = gateway.groups.shards.replicas().into_iter();
@@ -93,9 +88,7 @@ impl ReportSource for Reports {
     }
 
     fn fitness(&self) -> Option<Fitness> {
-        let gateway = self.started.get()?;
-        let is_enabled = gateway.groups.meta.has_feature(Feature::Impairment);
-        gateway.cluster.view.fitness().filter(|_| is_enabled)
+        self.started.get()?.cluster.view.fitness()
     }
 
     fn reachable_members(&self) -> BTreeSet<NodeId> {
@@ -167,7 +160,7 @@ impl ReportSource for Reports {
     }
 
     fn scrub(&self) -> Option<ScrubReport> {
-        self.started.get()?.scrub_report(DAMAGED_MESSAGES_MAX)
+        Some(self.started.get()?.scrub_report(DAMAGED_MESSAGES_MAX))
     }
 
     fn uses_peer_tls(&self) -> bool {
@@ -188,6 +181,6 @@ fn report(group: &RaftGroup, digests: Option<&Digests>) -> GroupReport {
         latest_digest: digests.and_then(Digests::latest),
         fixed_digests: digests.map(Digests::fixed).unwrap_or_default(),
         membership: group.applied_membership(),
-        is_stalled: false,
+        is_stalled: group.is_stalled(),
     }
 }

@@ -7,6 +7,7 @@ use squorum_cluster::{
     load_verified_record, stopped,
 };
 use squorum_consensus::RaftTransport;
+use squorum_meta::ReplicationFactor;
 use squorum_peer::{MESSAGE_BYTES_MAX, Peers, Services};
 use squorum_proto::gateway::gateway_server::GatewayServer;
 use tokio::sync::watch;
@@ -119,12 +120,14 @@ fn introduction(
     address: Option<String>,
     record: Option<ClusterRecord>,
 ) -> Introduction {
+    let seeds = Seeds::new(&options.seeds);
+    let default_factor = ReplicationFactor::default_for(seeds.addresses().len());
     Introduction {
         node: options.node,
         address,
-        seeds: Seeds::new(&options.seeds),
+        seeds,
         shard_count: options.shard_count,
-        replication_factor: options.replication_factor,
+        replication_factor: options.replication_factor.unwrap_or(default_factor),
         limits: options.time_limits,
         zone: options.zone.clone(),
         name: options.name.clone(),

@@ -46,7 +46,7 @@ impl Workers<'_> {
             members: self.members.clone(),
             store: self.parts.store.clone(),
             formats: self.parts.formats.clone(),
-            transport: Arc::clone(&self.parts.transport),
+            entropy: Arc::clone(&self.parts.entropy),
             supported: self.options.feature_level,
             apply_on: self.parts.apply_on,
         };
@@ -89,6 +89,7 @@ impl Workers<'_> {
         let scrubber = Scrubber {
             gateway: self.started.clone(),
             members: self.members.clone(),
+            formats: self.parts.formats.clone(),
         };
         tasks.spawn(scrubber.run(shutdown.clone()));
         let repairer = Repairer {
@@ -168,7 +169,6 @@ impl Workers<'_> {
         let sampler = LoadSampler {
             store: self.parts.store.clone(),
             shards: self.gateway.groups.shards.clone(),
-            membership: self.members.membership.clone(),
         };
         tasks.spawn(sampler.run(shutdown.clone()));
         let widener = Widener {

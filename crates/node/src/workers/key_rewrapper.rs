@@ -100,8 +100,7 @@ impl KeyRewrapper {
         // current key is missing, we cannot tell whether our key is newer or simply wrong.
         let has_current = current.is_empty() || keys.names().any(|name| name == current);
         if has_current && current != newest && self.all_members_have(newest) {
-            let (now, level) = (records.now(), records.feature_level());
-            let changed = with_master_key(encryption.as_ref(), newest, now, level);
+            let changed = with_master_key(encryption.as_ref(), newest, records.now());
             let change = Change::default().put(&RecordKey::encryption(), &changed);
             current = newest;
             match records.commit(change).await {

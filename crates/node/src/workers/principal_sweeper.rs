@@ -12,8 +12,8 @@ use squorum_meta::command::{ChangeRecords, RECORDS_PER_CHANGE_MAX};
 use squorum_meta::{Command, Outcome, QueueKey, read};
 use squorum_records::{RecordKey, RecordKind};
 use squorum_store::StateStore;
+use squorum_types::QueueArn;
 use squorum_types::service::ServiceError;
-use squorum_types::{Feature, QueueArn};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
@@ -34,13 +34,8 @@ impl PrincipalSweeper {
         let sweep = async {
             let mut start = None;
             loop {
-                // Check the feature level before sleeping, not after. A node that has not seen
-                // level 6 yet still writes a principal record just before it creates a queue. Until
-                // the queue exists, that record appears to be unused. Sleeping after the check
-                // gives any such request time to finish, so that we do not delete its record.
-                let is_due = self.meta.has_feature(Feature::StoredAuthorization);
                 sleep(INTERVAL).await;
-                if is_due && self.meta.group.can_serve_locally() {
+                if self.meta.group.can_serve_locally() {
                     start = self.round(start).await.unwrap_or_else(|error| {
                         tracing::debug!(%error, "could not delete unused policy principal records");
                         None

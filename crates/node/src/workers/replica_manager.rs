@@ -64,12 +64,11 @@ impl ReplicaManager {
             if let Err(error) = self.round(&mut deletions, &mut shutdown).await {
                 return (self.on_fatal)(format!("could not start a replica: {error}"));
             }
-            let moves_replicas = membership.get().policy().moves_replicas;
             tokio::select! {
                 biased;
                 () = stopped(&mut shutdown) => return,
                 () = membership.changed() => {}
-                () = tokio::time::sleep(INTERVAL), if moves_replicas => {}
+                () = tokio::time::sleep(INTERVAL) => {}
             }
         }
     }
@@ -236,8 +235,7 @@ impl ReplicaManager {
     /// Returns the index for the tombstone of the local replica, or `None` if the replica must stay.
     fn tombstone_index(&self, membership: &ClusterMembership, id: ShardId) -> Option<u64> {
         let placed = membership.placement.shard(id)?;
-        let is_surplus = membership.policy().moves_replicas && placed.is_surplus(self.parts.node);
-        is_surplus.then_some(placed.settled_index)
+        (placed.is_surplus(self.parts.node)).then_some(placed.settled_index)
     }
 
     /// Spawns the workers that carry messages and credit to other shards.

@@ -1,6 +1,7 @@
 //! Prepares a shard that was added to the cluster for its first queue. This runs on the shard's
 //! leader.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::error::{failed_read, unavailable};
@@ -13,11 +14,12 @@ use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::restore::Step;
 use squorum_proto::queue::{Done, Restore};
+use squorum_types::ShardId;
 use squorum_types::service::ServiceError;
-use squorum_types::{Feature, ShardId};
 use tokio::sync::watch;
 
 use crate::operations::{Gateway, WeakGateway};
+use crate::shards::Replica;
 
 const INTERVAL: Duration = Duration::from_millis(100);
 
@@ -56,12 +58,12 @@ impl ShardOpener {
     }
 }
 
-/// Opens the shard if this node leads it and it supports lists of partitions.
+/// Opens the shard if this node leads it and it accepts commands.
 async fn open(gateway: &Gateway, id: ShardId) -> Result<(), ServiceError> {
     let meta = &gateway.groups.meta;
-    let is_ready = gateway.groups.shards.replica(id).is_some_and(|replica| {
-        let level = replica.level();
-        replica.group.can_serve_locally() && Feature::Placement.is_enabled_at(level)
+    let is_ready = gateway.groups.shards.get(id).is_some_and(|shard| {
+        let has_level = |it: Arc<Replica>| it.level() >= shard.context.required_level;
+        shard.can_serve_locally() && shard.replica().is_some_and(has_level)
     });
     if is_ready {
         adopt_restore(gateway, id).await?;

@@ -35,6 +35,20 @@ pub enum BootstrapError {
         other: ClusterId,
     },
 
+    #[error(
+        "the member at {0} runs an earlier release, and its cluster is too old to be upgraded one \
+         node at a time; stop all nodes and then start them with this version, or first upgrade \
+         the cluster to 0.4.0 and run `squorum upgrade finish`"
+    )]
+    OlderCluster(String),
+
+    #[error(
+        "the member at {0} runs release 0.4.0, and its cluster cannot be upgraded while a node is \
+         joining or leaving; finish the membership change with 0.4.0 on this node too, or stop all \
+         nodes and then start them with this version"
+    )]
+    JoinBeforeUpgrade(String),
+
     /// A Raft group is missing from the write-ahead log, even though the cluster record shows that
     /// all groups had been started.
     #[error(

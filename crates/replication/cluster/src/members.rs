@@ -75,8 +75,8 @@ impl ClusterPeers {
         self.evaluate(feature_levels, cluster_status)
     }
 
-    /// Returns a summary of the placement, if the cluster has a replication factor.
-    pub fn placement_status(&self) -> Option<PlacementStatus> {
+    /// Returns a summary of the placement.
+    pub fn placement_status(&self) -> PlacementStatus {
         placement_status(&self.membership.get(), &self.observed())
     }
 

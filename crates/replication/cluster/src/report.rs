@@ -32,7 +32,7 @@ pub struct NodeReport {
     /// One report per Raft group, ordered by group ID.
     pub groups: Vec<GroupReport>,
     pub disk: Option<DiskSpace>,
-    /// `None` if the node cannot tell or runs an older version.
+    /// `None` if the node cannot tell.
     pub file_system: Option<FileSystemType>,
     /// The disk space still usable for messages, as calculated by the reporting node.
     pub usable_bytes: Option<u64>,
@@ -48,7 +48,7 @@ pub struct NodeReport {
     pub reachable_members: BTreeSet<NodeId>,
     /// See [`ClusterView::members_to_watch`](crate::ClusterView::members_to_watch).
     pub members_to_watch: Vec<NodeId>,
-    /// `None` if the node has just started, or if the cluster is below feature level 13.
+    /// `None` if the node has just started.
     pub fitness: Option<Fitness>,
     /// The error that prevents the node from writing to its state store, if any.
     pub state_failure: Option<String>,
@@ -59,17 +59,15 @@ pub struct NodeReport {
     /// Whether the node uses TLS for its connections to all other members.
     pub uses_peer_tls: bool,
     pub encryption: proto::EncryptionReport,
-    /// The backlog and load of the node's replicas. Empty unless the cluster has a replication
-    /// factor.
+    /// The backlog and load of the node's replicas.
     pub load: Vec<proto::ShardLoad>,
-    /// The node's disk space state. `None` if the node cannot measure its data directory or runs an
-    /// older version.
+    /// The node's disk space state. `None` if the node cannot measure its data directory.
     pub space: Option<proto::SpaceReport>,
     /// The sizes of the node's replicas. They are reported only while disk space is low.
     pub shard_sizes: Vec<proto::ShardSize>,
-    /// The state of the node's outgoing calls. `None` if the node runs an older version.
+    /// The state of the node's outgoing calls.
     pub push: Option<PushReport>,
-    /// `None` if the cluster is below feature level 14.
+    /// `None` while the node is starting.
     pub scrub: Option<proto::ScrubReport>,
 }
 

@@ -23,8 +23,8 @@ pub enum CallError {
 
     /// The RPC failed with an error status, but we cannot tell whether the peer sent it.
     ///
-    /// The status may come from a proxy, from another service at the peer's address, from the local
-    /// client when a response is truncated, or from a node running version 0.1.0.
+    /// The status may come from a proxy, from another service at the peer's address, or from the
+    /// local client when a response is truncated.
     #[error("received an error that may not have come from the peer (gRPC status {}): {message}", i32::from(*code))]
     UnknownSender { code: Code, message: String },
 

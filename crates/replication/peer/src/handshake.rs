@@ -27,7 +27,7 @@ pub struct Handshake {
     pub target: Option<NodeId>,
     /// The caller's cluster ID, if the caller is in a cluster.
     pub cluster: Option<[u8; 16]>,
-    /// The caller's incarnation. Version 0.1.0 does not send it.
+    /// The caller's incarnation. A node that cannot open its data has none.
     pub incarnation: Option<Incarnation>,
 }
 

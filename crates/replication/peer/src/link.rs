@@ -11,7 +11,6 @@
 use std::fmt;
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures::FutureExt;
@@ -62,8 +61,6 @@ impl Lane {
 /// The settings that all links of a node share. A change affects only new connections.
 #[derive(Debug)]
 pub(crate) struct LinkSettings {
-    /// Whether connections send keep-alive pings while they have no call in progress.
-    pub(crate) pings_while_idle: AtomicBool,
     pub(crate) limits: Mutex<TimeLimits>,
 }
 
@@ -183,11 +180,6 @@ impl Link {
         }
     }
 
-    /// Closes the connection once its calls have ended. The next call opens a new one.
-    pub(crate) fn retire(&self) {
-        self.state.lock().phase = Phase::Idle;
-    }
-
     /// Closes the connection if it has not been used since the previous call of this method.
     pub(crate) fn close_if_idle(&self) {
         let mut state = self.state.lock();
@@ -282,9 +274,8 @@ impl Link {
         let dialing = self.dialer.dial(address);
         let (link, runtime) = (Arc::clone(self), self.runtime.clone());
         let ping_timeout = self.lane.ping_timeout(*self.settings.limits.lock());
-        let pings_while_idle = self.settings.pings_while_idle.load(Ordering::Relaxed);
         let task = self.runtime.spawn(async move {
-            let result = connect(dialing, ping_timeout, pings_while_idle, &runtime).await;
+            let result = connect(dialing, ping_timeout, &runtime).await;
             link.dialed(generation, &result);
             result
         });
@@ -344,7 +335,6 @@ impl fmt::Debug for Link {
 async fn connect(
     dialing: BoxFuture<'static, io::Result<dialer::BoxedIo>>,
     ping_timeout: Duration,
-    pings_while_idle: bool,
     runtime: &Handle,
 ) -> Result<Sender, ConnectError> {
     let dial_error = |error| ConnectError::Dial(Arc::new(error));
@@ -358,7 +348,8 @@ async fn connect(
         .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
         .keep_alive_interval(PING_INTERVAL)
         .keep_alive_timeout(ping_timeout)
-        .keep_alive_while_idle(pings_while_idle)
+        // In a large cluster, pings on idle connections would outnumber all other messages.
+        .keep_alive_while_idle(false)
         .handshake(TokioIo::new(CoalescingIo::new(io)))
         .await
         .map_err(|error| dial_error(io::Error::other(error)))?;

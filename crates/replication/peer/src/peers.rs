@@ -1,6 +1,5 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -62,9 +61,6 @@ pub(crate) struct Identity {
     removed: Mutex<BTreeSet<NodeId>>,
     /// The admitted incarnation of each peer, where known.
     admitted: Mutex<BTreeMap<NodeId, Incarnation>>,
-    /// Whether peers are required to send their incarnation. Version 0.1.0 does not send it, so
-    /// this is only enabled once no member can be running that version.
-    requires_incarnation: AtomicBool,
 }
 
 impl Identity {
@@ -83,11 +79,7 @@ impl Identity {
     /// Returns `true` if the process with the given incarnation is allowed to act as `node`.
     pub(crate) fn accepts(&self, node: NodeId, incarnation: Option<Incarnation>) -> bool {
         let admitted = self.admitted.lock().get(&node).copied();
-        match (admitted, incarnation) {
-            (None, _) => true,
-            (Some(admitted), Some(incarnation)) => admitted == incarnation,
-            (Some(_), None) => !self.requires_incarnation.load(Ordering::Relaxed),
-        }
+        admitted.is_none() || admitted == incarnation
     }
 
     pub(crate) fn handshake(&self, target: Option<NodeId>) -> Handshake {
@@ -115,7 +107,6 @@ impl Peers {
             incarnation: OnceLock::new(),
             removed: Mutex::default(),
             admitted: Mutex::default(),
-            requires_incarnation: AtomicBool::new(false),
         };
         Peers {
             inner: Arc::new(Inner {
@@ -124,7 +115,6 @@ impl Peers {
                 runtime: Handle::current(),
                 address_book: Mutex::new(BTreeMap::new()),
                 settings: Arc::new(LinkSettings {
-                    pings_while_idle: AtomicBool::new(true),
                     limits: Mutex::default(),
                 }),
             }),
@@ -187,13 +177,6 @@ impl Peers {
         self.inner.identity.accepts(node, incarnation)
     }
 
-    /// Starts rejecting messages that do not include the sender's incarnation. This only affects
-    /// members for which an incarnation has been admitted.
-    pub fn require_incarnations(&self) {
-        let requires_incarnation = &self.inner.identity.requires_incarnation;
-        requires_incarnation.store(true, Ordering::Relaxed);
-    }
-
     /// Sets the address of `node`, in the form `host:port`. Existing connections are retained if
     /// the address is unchanged.
     pub fn set_address(&self, node: NodeId, address: String) {
@@ -243,22 +226,6 @@ impl Peers {
         let link = Arc::clone(&peer.links[lane as usize]);
         let identity = Arc::clone(&self.inner.identity);
         Ok(Connection::new(link, identity, Some(node)))
-    }
-
-    /// Makes connections send keep-alive pings only while a call is in progress. In a large
-    /// cluster, pings on idle connections would outnumber all other messages.
-    pub fn stop_pinging_while_idle(&self) {
-        if self
-            .inner
-            .settings
-            .pings_while_idle
-            .swap(false, Ordering::Relaxed)
-        {
-            // hyper cannot change this setting on an open connection.
-            let address_book = self.inner.address_book.lock();
-            let links = address_book.values().flat_map(|peer| &peer.links);
-            links.for_each(|link| link.retire());
-        }
     }
 
     /// Closes the connections that have not been used since the previous call of this method. They

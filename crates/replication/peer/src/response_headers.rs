@@ -5,7 +5,7 @@
 
 use http::{HeaderMap, HeaderName, HeaderValue};
 use squorum_types::NodeId;
-use tonic::{Code, Status};
+use tonic::Status;
 
 use crate::incarnation::Incarnation;
 
@@ -33,7 +33,7 @@ pub(crate) fn add_identity(
     }
 }
 
-/// Returns the incarnation of the responding node. Version 0.1.0 does not send this header.
+/// Returns the incarnation of the responding node.
 pub(crate) fn incarnation(headers: &HeaderMap) -> Option<Incarnation> {
     headers.get(INCARNATION)?.to_str().ok()?.parse().ok()
 }
@@ -45,37 +45,20 @@ pub(crate) fn is_from_peer(status: &Status) -> bool {
 
 /// Returns the status that informs a former member that it was removed from the cluster.
 pub(crate) fn removal(node: NodeId) -> Status {
-    let mut status = Status::permission_denied(removal_message(node));
+    let mut status = Status::permission_denied(format!("node {node} was removed from the cluster"));
     let headers = status.metadata_mut().as_mut();
     headers.insert(REMOVED, value(node));
     status
 }
 
 /// If `status` reports that a node was removed from the cluster, returns that node's ID.
-///
-/// The ID is normally read from a header. Version 0.1.0 does not send this header, so we fall back
-/// to parsing the error message. For this reason, the wording of the message must not change.
 pub(crate) fn removed(status: &Status) -> Option<NodeId> {
-    if let Some(node) = status.metadata().get(REMOVED.as_str()) {
-        return parse(node.to_str().ok()?);
-    }
-    let text = status.message().strip_prefix("node ")?;
-    let node = parse(text.split(' ').next()?)?;
-    let is_removal =
-        status.code() == Code::PermissionDenied && status.message() == removal_message(node);
-    is_removal.then_some(node)
-}
-
-fn removal_message(node: NodeId) -> String {
-    format!("node {node} was removed from the cluster")
+    let node = status.metadata().get(REMOVED.as_str())?.to_str().ok()?;
+    u64::from_str_radix(node, 16).ok().map(NodeId)
 }
 
 fn value(node: NodeId) -> HeaderValue {
     HeaderValue::from_str(&node.to_string()).expect("a node ID is a valid header value")
-}
-
-fn parse(text: &str) -> Option<NodeId> {
-    u64::from_str_radix(text, 16).ok().map(NodeId)
 }
 
 #[cfg(test)]
@@ -86,20 +69,7 @@ mod tests {
     fn only_a_removal_status_from_a_member_is_recognized() {
         let node = NodeId(7);
         assert_eq!(removed(&removal(node)), Some(node));
-        let first_release =
-            Status::permission_denied("node 0000000000000007 was removed from the cluster");
-        assert_eq!(removed(&first_release), Some(node));
-        for message in [
-            "RBAC: access denied",
-            "",
-            "node ",
-            "node 7 was removed from the cluster",
-        ] {
-            assert_eq!(
-                removed(&Status::permission_denied(message)),
-                None,
-                "{message}"
-            );
-        }
+        let from_proxy = Status::permission_denied(removal(node).message());
+        assert_eq!(removed(&from_proxy), None);
     }
 }

@@ -186,18 +186,18 @@ pub(crate) struct ServeArguments {
 
     /// Number of shards in a new cluster, from 1 to 256 [default: 8]
     ///
-    /// This setting has no effect on an existing cluster. A cluster that has a replication factor
-    /// adds shards automatically as it grows.
+    /// This setting has no effect on an existing cluster, which adds shards automatically as it
+    /// grows.
     #[arg(long, env = "SQUORUM_SHARDS", value_name = "NUMBER")]
     #[arg(value_parser = clap::value_parser!(u16).range(SHARDS))]
     #[arg(help_heading = CLUSTER)]
     pub(super) shards: Option<u16>,
 
-    /// Number of nodes that store each shard in a new cluster
+    /// Number of nodes that store each shard in a new cluster [default: 5 for four or five seeds,
+    /// otherwise 3]
     ///
-    /// If this is not set, every node stores every shard, and the cluster can have at most 5 nodes.
-    /// With a replication factor, it can have up to 50. All seeds must use the same value. To
-    /// change an existing cluster, run `squorum cluster set --replication-factor`.
+    /// All seeds must use the same value. To change an existing cluster, run `squorum cluster set
+    /// --replication-factor`.
     #[arg(long, env = "SQUORUM_REPLICATION_FACTOR", value_name = "3|5")]
     #[arg(help_heading = CLUSTER)]
     pub(super) replication_factor: Option<u32>,
@@ -223,8 +223,7 @@ pub(crate) struct ServeArguments {
     /// Time after which the replicas of an unreachable node are rebuilt on other nodes, in seconds
     /// [default: 900]
     ///
-    /// This applies only to a cluster that has a replication factor. Use the same value on every
-    /// node.
+    /// Use the same value on every node.
     #[arg(long, env = "SQUORUM_REPLACE_AFTER", value_name = "SECONDS")]
     #[arg(value_parser = seconds_within(1, YEAR_SECONDS), help_heading = CLUSTER)]
     #[serde(default, deserialize_with = "seconds")]
@@ -232,7 +231,7 @@ pub(crate) struct ServeArguments {
 
     /// Failure domain of this node, such as an availability zone or a rack
     ///
-    /// A cluster that has a replication factor spreads the replicas of each shard over the zones.
+    /// The cluster spreads the replicas of each shard over the zones.
     /// With three or more zones, every shard keeps its majority when one zone fails.
     #[arg(long, env = "SQUORUM_ZONE", value_name = "NAME")]
     #[arg(help_heading = CLUSTER)]

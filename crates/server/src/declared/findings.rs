@@ -16,8 +16,7 @@ pub(super) fn all(
     pairings: &[Pairing],
     is_starting: bool,
 ) -> Vec<Finding> {
-    let (mut differing, mut waiting, mut rejected, mut missing) =
-        (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    let (mut differing, mut rejected, mut missing) = (Vec::new(), Vec::new(), Vec::new());
     for change in changes {
         let name = format!("{} {}", change.kind, change.name);
         let settings = Vec::from_iter(change.differences.iter().map(|it| it.setting));
@@ -26,8 +25,7 @@ pub(super) fn all(
             _ if change.action == Action::Update => {
                 differing.push(format!("{name} ({})", settings.join(", ")))
             }
-            Some(failure) if failure.needs_upgrade => waiting.push(name),
-            Some(failure) => rejected.push(format!("{name}: {}", failure.message)),
+            Some(failure) => rejected.push(format!("{name}: {failure}")),
             None => missing.push(name),
         }
     }
@@ -67,13 +65,6 @@ pub(super) fn all(
             &format!("Set message-retention-period in {path}, and run `squorum apply {path}`."),
         ),
         finding(
-            FindingKind::ResourcesWaiting,
-            waiting,
-            "declared resources are waiting for a higher feature level",
-            "The cluster cannot store them until its upgrade is finished.",
-            "Upgrade all nodes and run `squorum upgrade finish`. The node then creates them.",
-        ),
-        finding(
             FindingKind::ResourcesFailed,
             rejected,
             "declared resources cannot be created",
@@ -89,7 +80,7 @@ pub(super) fn all(
 fn unconfirmed(file: &ResourcesFile, changes: &[Change], failures: &Failures) -> Option<Finding> {
     let unconfirmed = changes.iter().filter(|it| it.action == Action::Confirm);
     let names = Vec::from_iter(unconfirmed.map(|it| match failures.get(&key(it)) {
-        Some(failure) => format!("{} (cannot send the request: {})", it.name, failure.message),
+        Some(failure) => format!("{} (cannot send the request: {failure})", it.name),
         None => it.name.clone(),
     }));
     let finding = Finding::new(

@@ -18,7 +18,6 @@ use std::time::Duration;
 
 use squorum_admin::{AdminState, DeclaredResources, Running};
 use squorum_node::Finding;
-use squorum_records::Records;
 use squorum_resources::{Action, Change, Kind, Pairing, RequestFailed, Scope, Target};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -36,22 +35,15 @@ const CHECK_INTERVAL_MAX: Duration = Duration::from_secs(300);
 const PAUSE_FACTOR: u32 = 20;
 const RETRY_INTERVAL: Duration = Duration::from_secs(15);
 
-/// The reason that a resource could not be created.
-#[derive(Clone, Debug)]
-struct Failure {
-    message: String,
-    needs_upgrade: bool,
-}
-
-type Failures = BTreeMap<(Kind, String), Failure>;
+/// The reason that each resource could not be created.
+type Failures = BTreeMap<(Kind, String), String>;
 
 struct Reconciler {
     file: ResourcesFile,
-    running: Running,
     clients: Clients,
     failures: Failures,
-    /// The time and the feature level of the last attempt to create resources, if there was one.
-    attempted: Option<(Instant, u32)>,
+    /// The time of the last attempt to create resources, if there was one.
+    attempted: Option<Instant>,
 }
 
 /// The resources file of a node that is starting, if it has one.
@@ -98,7 +90,6 @@ impl Declared {
         let clients = Clients::new(&running, &file, url.trim_end_matches('/'));
         let mut reconciler = Reconciler {
             file,
-            running,
             clients,
             failures: Failures::new(),
             attempted: None,
@@ -144,19 +135,18 @@ impl Reconciler {
 
     /// Creates what is due. Returns the findings, and the time that it took to read the resources.
     async fn check(&mut self) -> Result<(Vec<Finding>, Duration), RequestFailed> {
-        let level = self.running.node.gateway().feature_level();
         let (started, is_first) = (Instant::now(), self.attempted.is_none());
         let target = self.read().await?;
         let (mut changes, pairings) = (target.changes(), target.short_lived_pairings());
         let duration = started.elapsed();
-        let due = Vec::from_iter(changes.iter().filter(|it| self.is_due(it, level)).cloned());
+        let due = Vec::from_iter(changes.iter().filter(|it| self.is_due(it)).cloned());
         if !due.is_empty() {
             self.create(target.through(&self.clients.writer), &due, &pairings)
                 .await?;
             changes = self.read().await?.changes();
         }
         if !due.is_empty() || self.attempted.is_none() {
-            self.attempted = Some((Instant::now(), level));
+            self.attempted = Some(Instant::now());
         }
         let missing = changes.iter().filter(|it| it.action != Action::Update);
         self.failures = missing
@@ -168,13 +158,11 @@ impl Reconciler {
         ))
     }
 
-    fn is_due(&self, change: &Change, level: u32) -> bool {
+    fn is_due(&self, change: &Change) -> bool {
         let is_due = match (self.attempted, self.failures.get(&key(change))) {
             (None, _) => true,
             (Some(_), None) => false,
-            (Some((at, then)), Some(failure)) => {
-                then != level || (!failure.needs_upgrade && at.elapsed() >= RETRY_INTERVAL)
-            }
+            (Some(at), Some(_)) => at.elapsed() >= RETRY_INTERVAL,
         };
         is_due && change.action != Action::Update
     }
@@ -221,28 +209,11 @@ impl Reconciler {
     }
 
     fn record_failure(&mut self, change: &Change, message: String) {
-        let parent = parent_key(change).and_then(|it| self.failures.get(&it));
-        let needs_upgrade =
-            message.contains("squorum upgrade finish") || parent.is_some_and(|it| it.needs_upgrade);
-        if !needs_upgrade && !self.failures.contains_key(&key(change)) {
+        if !self.failures.contains_key(&key(change)) {
             tracing::warn!(kind = %change.kind, name = change.name, error = message, "cannot create a declared resource");
         }
-        let failure = Failure {
-            message,
-            needs_upgrade,
-        };
-        self.failures.insert(key(change), failure);
+        self.failures.insert(key(change), message);
     }
-}
-
-/// Returns the key of a subscription's topic, or of a schedule's group.
-fn parent_key(change: &Change) -> Option<(Kind, String)> {
-    let (kind, separator) = match change.kind {
-        Kind::Subscription => (Kind::Topic, ' '),
-        Kind::Schedule => (Kind::ScheduleGroup, '/'),
-        _ => return None,
-    };
-    Some((kind, change.name.split_once(separator)?.0.to_owned()))
 }
 
 fn key(change: &Change) -> (Kind, String) {

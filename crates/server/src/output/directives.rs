@@ -6,8 +6,6 @@
 
 use tracing::level_filters::LevelFilter;
 
-use super::former_targets::new_names;
-
 /// The directives to use if `SQUORUM_LOG` is unset or invalid.
 pub(super) const DEFAULT: &str = "info,openraft=error,openraft::core::heartbeat=off,openraft::raft::api::management=off,openraft::raft::raft_inner=off,aws_=off";
 
@@ -31,8 +29,7 @@ const QUIETER: [(&str, LevelFilter); 5] = [
 
 /// Expands the value of `SQUORUM_LOG` into a full list of `tracing` directives.
 pub(super) fn expand(given: &str) -> String {
-    let given = with_new_names(given);
-    let given = given.iter().map(String::as_str);
+    let given = given.split(',').map(str::trim);
     let (levels, named): (Vec<_>, Vec<_>) = given
         .filter(|directive| !directive.is_empty())
         .partition(|directive| level(directive).is_some());
@@ -59,26 +56,6 @@ pub(super) fn expand(given: &str) -> String {
     directives.join(",")
 }
 
-/// Splits `given` into directives. If a directive refers to a module by its old name, an equivalent
-/// directive is added for the module's current name.
-///
-/// The result contains the added directives, ordered from least to most specific, followed by the
-/// original directives.
-fn with_new_names(given: &str) -> Vec<String> {
-    let given: Vec<&str> = given.split(',').map(str::trim).collect();
-    let mut renamed = Vec::new();
-    for directive in given.iter().filter(|directive| level(directive).is_none()) {
-        let target = target(directive);
-        let rest = &directive[target.len()..];
-        renamed.extend(new_names(target).map(|name| (target.len(), format!("{name}{rest}"))));
-    }
-    renamed.sort_by_key(|(exactness, _)| *exactness);
-    let renamed = renamed.into_iter().map(|(_, directive)| directive);
-    renamed
-        .chain(given.into_iter().map(str::to_owned))
-        .collect()
-}
-
 /// Parses a directive that consists of only a level.
 fn level(directive: &str) -> Option<LevelFilter> {
     directive.parse().ok()
@@ -97,10 +74,6 @@ mod tests {
     #[test]
     fn a_bare_level_applies_only_to_squorum() {
         let quiet = "openraft=error,openraft::core::heartbeat=off,openraft::raft::api::management=off,openraft::raft::raft_inner=off,aws_=off";
-        // These modules have left the node crate.
-        let moved = "squorum_management::administration=debug,squorum_management::backup=debug,\
-                     squorum_cluster=debug,squorum_management::monitor=debug,\
-                     squorum_management::observe=debug";
         for (given, expected) in [
             ("", DEFAULT.to_owned()),
             ("debug", format!("info,squorum=debug,{quiet}")),
@@ -108,7 +81,7 @@ mod tests {
             ("warn", format!("warn,squorum=warn,{quiet}")),
             (
                 "info,squorum_node=debug",
-                format!("info,squorum=info,{quiet},{moved},squorum_node=debug"),
+                format!("info,squorum=info,{quiet},squorum_node=debug"),
             ),
             (
                 "TRACE, h2=debug",
@@ -127,16 +100,8 @@ mod tests {
                 "info,squorum=info,openraft=error,openraft::raft::api::management=off,openraft::raft::raft_inner=off,aws_=off,openraft::core=info"
                     .to_owned(),
             ),
-            // If no default level is given, only the named targets are logged. This matches the
-            // behavior of the first release.
-            (
-                "squorum_node=debug",
-                format!("{moved},squorum_node=debug"),
-            ),
-            (
-                "squorum_node::cluster=off,squorum_node=debug",
-                format!("{moved},squorum_cluster=off,squorum_node::cluster=off,squorum_node=debug"),
-            ),
+            // If no default level is given, only the named targets are logged.
+            ("squorum_node=debug", "squorum_node=debug".to_owned()),
         ] {
             assert_eq!(expand(given), expected, "{given}");
         }

@@ -10,7 +10,6 @@
 
 mod directives;
 mod fields;
-mod former_targets;
 mod json;
 mod lines;
 

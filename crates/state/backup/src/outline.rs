@@ -116,7 +116,7 @@ impl Outline {
         (0..).map(ShardId).zip(&self.shards)
     }
 
-    /// Returns `true` if the backup can only be restored into a cluster with a replication factor.
+    /// Returns `true` if the backup has added shards, or queues that store their shards.
     pub fn needs_placement(&self) -> bool {
         let mut queues = self.queues.values();
         self.cluster.added_shard_count > 0 || queues.any(|queue| !queue.info.shards.is_empty())

@@ -48,8 +48,8 @@ pub use keys::key_range;
 pub use machine::Meta;
 pub use membership::{ClusterMembership, Member, MemberState, StopPermit};
 pub use placement::{
-    ACTIVE_MAX, ClusterPolicy, GroupPlacement, InvalidReplicationFactor, MEMBERS_MAX,
-    PARTITIONS_MAX, Placement, ReplicationFactor, SHARDS_MAX,
+    ACTIVE_MAX, GroupPlacement, InvalidReplicationFactor, MEMBERS_MAX, PARTITIONS_MAX, Placement,
+    ReplicationFactor, SHARDS_MAX,
 };
 pub use queue_record::{QueueKey, QueueRecord};
 pub use request_id::RequestId;

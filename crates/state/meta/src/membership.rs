@@ -22,7 +22,7 @@ use std::collections::BTreeSet;
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_types::{GroupId, NodeId, Timestamp};
 
-use crate::{ClusterPolicy, Placement};
+use crate::{Placement, ReplicationFactor};
 
 /// Maximum number of removed node IDs that are retained.
 const REMOVED_MAX: usize = 1_024;
@@ -37,8 +37,7 @@ pub struct Member {
     /// The existing member that this node is replacing, if any. The old member is removed once this
     /// node becomes active.
     pub replaces: Option<NodeId>,
-    /// The name that the member last reported. Empty if the name is unknown or the cluster is below
-    /// feature level 5.
+    /// The name that the member last reported. Empty if the name is unknown.
     pub name: String,
     /// The zone that the member last reported, or empty if it has none.
     pub zone: String,
@@ -78,7 +77,7 @@ pub enum MemberState {
     Admitted,
     /// The node has acknowledged its admission and is catching up.
     Joining,
-    /// The node has joined. Without a replication factor, it is a voter in every Raft group.
+    /// The node has joined.
     Active,
     /// The node is being removed from all Raft groups.
     Leaving,
@@ -118,8 +117,23 @@ impl Placement {
         if self.is_stored() {
             return self;
         }
-        let nodes = members.iter().map(|member| member.node).collect();
-        Placement::everywhere(None, &nodes, shard_count)
+        Placement::on_members(None, members, shard_count)
+    }
+
+    /// Returns the placement in which the active members vote in every group. A member that is
+    /// joining or leaving may be in any group, so it is a holder of all of them.
+    pub(crate) fn on_members(
+        factor: Option<ReplicationFactor>,
+        members: &[Member],
+        shard_count: u16,
+    ) -> Placement {
+        let active = members.iter().filter(|it| it.state == MemberState::Active);
+        let voters = active.map(|member| member.node).collect();
+        let mut placement = Placement::everywhere(factor, &voters, shard_count);
+        for group in &mut placement.groups {
+            group.holders.extend(members.iter().map(|it| it.node));
+        }
+        placement
     }
 }
 
@@ -146,8 +160,18 @@ impl ClusterMembership {
         members.find(|member| member.replaces == Some(node))
     }
 
-    pub fn policy(&self) -> ClusterPolicy {
-        self.placement.policy()
+    /// Returns the number of members that remain once all joins, replacements and drains have ended.
+    pub fn staying_count(&self) -> usize {
+        let stays = |it: &&Member| {
+            it.state != MemberState::Leaving && self.replacement_of(it.node).is_none()
+        };
+        self.members.iter().filter(stays).count()
+    }
+
+    /// Returns `true` if the active members do not exceed the replication factor. Each of them then
+    /// stores every shard, so all groups lose their majority together.
+    pub fn is_fully_replicated(&self) -> bool {
+        self.active().count() <= self.placement.factor().get()
     }
 
     /// Returns `true` if `node` must keep a replica of `group`. Every member keeps a replica of the
@@ -162,7 +186,7 @@ impl ClusterMembership {
     /// Returns `true` if `node` may delete its replicas of all shards. Having been removed is not
     /// sufficient, because a shard recovery removes members whose replicas were never copied.
     pub fn is_drained(&self, node: NodeId) -> bool {
-        self.policy().moves_replicas && self.placement.shards().all(|(_, it)| it.is_surplus(node))
+        self.placement.shards().all(|(_, it)| it.is_surplus(node))
     }
 
     /// Returns the nodes that vote in `group`. During a move, these are the old voters.
@@ -172,16 +196,9 @@ impl ClusterMembership {
 
     /// Returns the voters of `group` before and after its current move, or nothing if there is no
     /// such group.
-    ///
-    /// A derived placement does not record which groups a joining or leaving member votes in, so
-    /// only the active members count.
     pub fn voter_sets(&self, group: GroupId) -> impl Iterator<Item = BTreeSet<NodeId>> + '_ {
         let placed = self.placement.group(group).into_iter();
-        let sets = placed.flat_map(|it| [&it.replicas, &it.target]);
-        sets.map(|nodes| match self.placement.is_stored() {
-            true => nodes.clone(),
-            false => self.active_set(),
-        })
+        placed.flat_map(|it| [it.replicas.clone(), it.target.clone()])
     }
 
     pub fn has_stop_permit(&self, node: NodeId) -> bool {

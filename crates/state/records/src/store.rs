@@ -32,12 +32,6 @@ pub enum ChangeError {
     /// A record no longer has the expected revision.
     #[error("a record was changed concurrently")]
     Conflict,
-    /// The cluster's feature level does not allow the change.
-    #[error(
-        "this operation requires a feature that the cluster has not enabled yet; upgrade \
-         all nodes, then run `squorum upgrade finish`"
-    )]
-    FeatureNotEnabled,
     #[error(transparent)]
     Quota(#[from] QuotaError),
     #[error(transparent)]

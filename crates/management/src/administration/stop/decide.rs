@@ -93,7 +93,7 @@ pub(super) struct Evidence<'a> {
     /// The progress that a current replica has reached.
     pub(super) frontier: &'a Frontier,
     pub(super) limits: TimeLimits,
-    /// Whether the members report their fitness once they have measured it.
+    /// Whether a member that has not measured its fitness yet counts as starting.
     pub(super) expects_fitness: bool,
 }
 
@@ -229,9 +229,8 @@ impl Evidence<'_> {
     }
 
     fn reaches(&self, from: NodeId, to: NodeId) -> bool {
-        // Version 0.1.0 does not report whom it reaches.
         let reached = self.reports.get(&from).map(|it| &it.reachable_members);
-        reached.is_some_and(|it| it.is_empty() || it.contains(&to))
+        reached.is_some_and(|it| it.contains(&to))
     }
 
     /// Returns `true` if `size` of the `nodes` all reach each other. A group has too few voters for

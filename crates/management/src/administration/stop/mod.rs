@@ -11,7 +11,7 @@ use std::time::Duration;
 use squorum_cluster::Frontier;
 use squorum_meta::command::RemoveRejection;
 use squorum_meta::{ClusterMembership, Command, Outcome, StopPermit};
-use squorum_types::{Feature, NodeId};
+use squorum_types::NodeId;
 use tokio::time::{Instant, sleep};
 
 use self::decide::Evidence;
@@ -45,15 +45,12 @@ impl Administration {
         node: NodeId,
         mode: StopMode,
     ) -> Result<StopDecision, AdministrationError> {
-        let meta = &self.gateway.groups.meta;
         let check = |membership: Arc<ClusterMembership>| async move {
             membership
                 .member(node)
                 .ok_or(RemoveRejection::NoSuchMember(node))?;
             let answer = self.answer_stop(&membership, node).await;
-            let has_permit = mode == StopMode::Permit
-                && !matches!(answer, StopAnswer::Wait { .. })
-                && meta.has_feature(Feature::GuardedMembership);
+            let has_permit = mode == StopMode::Permit && !matches!(answer, StopAnswer::Wait { .. });
             let decision = StopDecision { answer, has_permit };
             let command = Command::SetStopPermit(node, Some(self.new_permit(node)));
             Ok(match has_permit {
@@ -116,7 +113,7 @@ impl Administration {
                 reports: &members.new_reports(&running).await,
                 frontier: &frontier,
                 limits,
-                expects_fitness: self.gateway.groups.meta.has_feature(Feature::Impairment),
+                expects_fitness: true,
             };
             let answer = evidence.decide(node);
             let may_catch_up = matches!(

@@ -32,10 +32,8 @@ pub(super) fn salvage_groups<L: EntryLog>(
             .any(|it| it.log.state(group).last.is_some())
     });
     let count = unlisted.map_or(listed, |last| last + 1);
-    let may_lose_shards = count > record.shard_count
-        || read::membership(&meta.store)?
-            .policy()
-            .isolates_shard_failures;
+    let may_lose_shards =
+        count > record.shard_count || !read::membership(&meta.store)?.is_fully_replicated();
     on_group(0, u32::from(count) + 1);
     let mut groups = vec![meta];
     for shard in (0..count).map(ShardId) {

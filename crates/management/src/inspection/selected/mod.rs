@@ -14,12 +14,12 @@ use futures::future::join_all;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{ActOnMessages, ActionResult, MessageAction, SelectedMessage};
+use squorum_types::PartitionId;
 use squorum_types::service::{Authorized, QueueInfo, ServiceError};
-use squorum_types::{Feature, PartitionId};
 use tokio::time::Instant;
 
 pub use self::sources::DeadLetterSource;
-use squorum_node::error::{internal, unavailable};
+use squorum_node::error::internal;
 use squorum_node::requests::{RequestOptions, unexpected};
 use squorum_node::routing;
 
@@ -47,14 +47,6 @@ pub struct Selection {
 pub type SelectionResults = BTreeMap<MessageAddress, Result<ActionResult, ServiceError>>;
 
 impl Inspector {
-    /// Returns `true` if the cluster's feature level allows actions on selected messages.
-    pub fn has_message_actions(&self) -> bool {
-        self.gateway
-            .groups
-            .meta
-            .has_feature(Feature::MessageActions)
-    }
-
     /// Checks that a redrive would not add messages to another account that has reached its
     /// storage quota. A redrive within an account does not change the account's usage.
     pub fn has_quota_for_redrive(&self, source: &QueueInfo, destination: &QueueInfo) -> bool {
@@ -118,16 +110,6 @@ impl Inspector {
         selection: &Selection,
         addresses: &[MessageAddress],
     ) -> Result<Vec<ActionResult>, ServiceError> {
-        // The shards raise their feature levels shortly after the metadata group.
-        if !self
-            .gateway
-            .shard_of(queue, partition)?
-            .has_feature(Feature::MessageActions)
-        {
-            return Err(unavailable(
-                "the shard has not reached the cluster's feature level yet",
-            ));
-        }
         let selected = |address: &MessageAddress| {
             let destination = selection.messages.get(address).and_then(Option::as_ref);
             SelectedMessage {

@@ -12,7 +12,7 @@ use squorum_proto::gateway::{MessageSource, MessageSources, ReadSourcesRequest};
 use squorum_queue::find_message;
 use squorum_store::{StateStore, Store};
 use squorum_types::service::{QueueInfo, ServiceError};
-use squorum_types::{Feature, NodeId, PartitionId, QueueArn};
+use squorum_types::{NodeId, PartitionId, QueueArn};
 use tokio::time::Instant;
 
 use super::MessageAddress;
@@ -90,13 +90,12 @@ impl Inspector {
             return Ok(MessageSources::default());
         }
         let deadline = self.gateway.request_deadline();
-        let local = || self.read_sources_locally(partition, seqs.clone(), true, deadline);
-        let level = self.gateway.groups.meta.level();
+        let local = || self.read_sources_locally(partition, seqs.clone(), deadline);
         let remote = async |leader| {
             let request = ReadSourcesRequest {
                 partition: Some(partition.into()),
                 seqs: seqs.clone(),
-                with_ids: Feature::SelectedMessageIds.is_enabled_at(level),
+                with_ids: true,
             };
             let sources = self
                 .gateway
@@ -116,14 +115,13 @@ impl Inspector {
         &self,
         partition: PartitionId,
         seqs: Vec<u64>,
-        with_ids: bool,
         deadline: Instant,
     ) -> Result<Option<MessageSources>, Option<NodeId>> {
         let read = move |store: &StateStore, shard| {
             let (view, mut messages) = (store.snapshot(), Vec::new());
             for seq in seqs {
                 if let Some(message) = find_message(&view, shard, partition, seq)? {
-                    let id = with_ids.then(|| id_and_group(&message)).flatten();
+                    let id = id_and_group(&message);
                     let id = id.map(|(id, _)| id.to_string()).unwrap_or_default();
                     let fields = message.fields().unwrap_or_default();
                     messages.push(MessageSource {

@@ -87,10 +87,7 @@ impl Gateway {
         let delivery = Delivery::new(decrypted.readable, receive);
         let has_unreadable = !decrypted.unreadable.is_empty();
         let skipped = decrypted.key_error.or(has_unreadable.then_some(ONLY_STUBS));
-        if let Some(error) = &skipped {
-            if !self.can_defer() {
-                return Err(error.clone());
-            }
+        if skipped.is_some() {
             let attempt = received.attempt_hash;
             Box::pin(self.defer(queue, partition, decrypted.unreadable, attempt)).await?;
         }

@@ -52,12 +52,6 @@ pub(super) fn is_key_error(error: &ServiceError) -> bool {
 }
 
 impl Gateway {
-    /// Returns `true` if the feature level of every shard allows messages to be deferred. At lower
-    /// levels, an unreadable message causes the whole receive to fail and be undone.
-    pub(super) fn can_defer(&self) -> bool {
-        self.groups.shards.all_have(Feature::DeferredMessages)
-    }
-
     /// Returns `true` if there is reason to expect unreadable messages.
     pub(super) fn may_defer(&self) -> bool {
         self.encryptor.kms_options.is_some()

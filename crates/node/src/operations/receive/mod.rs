@@ -129,7 +129,7 @@ impl Gateway {
         let mut skip_until = None;
         let delivery = loop {
             match self.receive_once(queue, params, deadline).await {
-                Err(error) if is_key_error(&error) && self.can_defer() => skipped = Some(error),
+                Err(error) if is_key_error(&error) => skipped = Some(error),
                 Err(error) if error == ONLY_STUBS => {}
                 received => break received?,
             }

@@ -82,15 +82,6 @@ impl<'a> Registration<'a> {
 }
 
 fn widened(gateway: &Gateway, queue: &QueueInfo) -> Result<Option<Arc<QueueInfo>>, ServiceError> {
-    if !gateway
-        .cluster
-        .membership
-        .get()
-        .policy()
-        .stores_queue_shards
-    {
-        return Ok(None);
-    }
     let current = gateway
         .groups
         .meta

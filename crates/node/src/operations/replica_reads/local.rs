@@ -78,9 +78,6 @@ impl Gateway {
             self.groups.shards.replica(shard)?,
             self.cluster.membership.get(),
         );
-        if !membership.policy().reads_remote_replicas {
-            return Some(replica);
-        }
         let placed = membership.placement.shard(shard)?;
         let has_copy = replica.group.applied_index() >= Some(placed.settled_index);
         // An operator may destroy a key on the strength of the scan, so it must come from the

@@ -25,9 +25,6 @@ pub(super) fn sources(
     own: NodeId,
     health: impl Fn(NodeId) -> Health,
 ) -> Vec<NodeId> {
-    if !membership.policy().reads_remote_replicas {
-        return vec![own];
-    }
     let Some(shard) = membership.placement.shard(shard) else {
         return Vec::new();
     };

@@ -8,10 +8,9 @@ use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::{self as proto, RejectionReason};
 use squorum_schedules::{Payload, ReplaceError, Replacement};
 use squorum_types::service::{QueueInfo, SendEntry, ServiceError};
-use squorum_types::{Caller, Feature, ShardId};
+use squorum_types::{Caller, ShardId};
 
 use super::partition_of;
-use crate::error::unavailable;
 use crate::operations::Gateway;
 use crate::operations::publish::Admitted;
 use crate::operations::send::Prepared;
@@ -24,10 +23,6 @@ impl Gateway {
         queue: &Arc<QueueInfo>,
         replacement: Replacement<'_>,
     ) -> Result<(), ReplaceError> {
-        if !self.groups.shards.all_have(Feature::Schedules) {
-            let reason = "schedules are not available until every shard has finished upgrading";
-            return Err(unavailable(reason).into());
-        }
         let partition = partition_of(queue);
         let shard = self.shard_of(queue, partition)?.id;
         let mut command = proto::ReplaceNamed {

@@ -3,8 +3,8 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use squorum_types::PartitionId;
 use squorum_types::service::QueueInfo;
-use squorum_types::{Feature, PartitionId};
 
 use crate::operations::Gateway;
 use crate::operations::controls::first_partition;
@@ -99,9 +99,7 @@ impl Gateway {
         let (wire, work) = (shard.wire_to_leader(), self.groups.shards.delays().work());
         let is_bypassed = shard.is_bypassed.load(Ordering::Relaxed);
         let mut nearer = None;
-        if is_worth_saving(wire, work, is_bypassed)
-            && self.groups.meta.has_feature(Feature::NearestPartition)
-        {
+        if is_worth_saving(wire, work, is_bypassed) {
             nearer = self
                 .nearest_partition(queue, is_usable)
                 .filter(|(least, _)| {
@@ -121,7 +119,7 @@ impl Gateway {
     ) -> Option<(Duration, PartitionId)> {
         let membership = self.cluster.membership.get();
         // With more nodes than copies, a backlog belongs on the partitions that are active for it.
-        let spreads_storage = membership.active().count() > membership.policy().replicas_max;
+        let spreads_storage = !membership.is_fully_replicated();
         let usable = routing::partitions(queue).filter(is_usable);
         let candidates = usable.filter_map(|partition| {
             let shard = self.shard_of(queue, partition).ok()?;

@@ -7,7 +7,6 @@ use squorum_proto::gateway::{
 };
 use squorum_queue::Peeked;
 use squorum_types::NodeId;
-use squorum_types::service::MessageState;
 use tokio::time::Instant;
 
 use super::convert::not_leader;
@@ -22,34 +21,11 @@ impl LeaderClient {
         query: &PeekQuery,
         deadline: Instant,
     ) -> Result<Peeked, SubmitError> {
-        let (first, has_any_state) = self.peek_once(leader, query, deadline).await?;
-        if has_any_state || query.filter.state.is_some() {
-            return Ok(first);
-        }
-        // The leader runs an older version, and has returned only visible messages.
-        let mut pages = vec![first];
-        for state in [MessageState::InFlight, MessageState::Delayed] {
-            let mut query = query.clone();
-            query.filter.state = Some(state);
-            pages.push(self.peek_once(leader, &query, deadline).await?.0);
-        }
-        Ok(peek::merge(pages, query.count_max))
-    }
-
-    /// Returns a page, and whether the leader included messages in any state.
-    async fn peek_once(
-        &self,
-        leader: NodeId,
-        query: &PeekQuery,
-        deadline: Instant,
-    ) -> Result<(Peeked, bool), SubmitError> {
         let request = PeekRequest::from(query);
         let rpc = |mut client: Client| async move { client.peek(request).await };
         match self.send_rpc(leader, deadline, rpc).await?.result {
             Some(peek_response::Result::Messages(response)) => {
-                let has_any_state = response.any_state;
-                let page = peek::decode_response(response, query);
-                Ok((page.ok_or(SubmitError::OutcomeUnknown)?, has_any_state))
+                peek::decode_response(response).ok_or(SubmitError::OutcomeUnknown)
             }
             Some(peek_response::Result::NotLeader(hint)) => Err(not_leader(&hint)),
             None => Err(SubmitError::OutcomeUnknown),

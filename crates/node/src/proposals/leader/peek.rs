@@ -28,7 +28,6 @@ impl From<&PeekQuery> for proto::PeekRequest {
         } = &query.filter;
         proto::PeekRequest {
             partition: Some(query.partition.into()),
-            // An older leader requires a state, and ignores `any_state`.
             state: state_message(state.unwrap_or(MessageState::Visible)).into(),
             from: query.from.map(place_message),
             count_max: u32::try_from(query.count_max).unwrap_or(u32::MAX),
@@ -81,14 +80,10 @@ pub fn encode_response(peeked: Peeked, query: &PeekQuery) -> proto::PeekedMessag
 }
 
 /// Decodes a peek response. Returns `None` if the response is malformed.
-pub(crate) fn decode_response(
-    response: proto::PeekedMessages,
-    query: &PeekQuery,
-) -> Option<Peeked> {
-    let requested = query.filter.state.unwrap_or(MessageState::Visible);
+pub(crate) fn decode_response(response: proto::PeekedMessages) -> Option<Peeked> {
     let messages = response.messages.into_iter().map(|peeked| {
         Some(PeekedRow {
-            state: state(peeked.state()).unwrap_or(requested),
+            state: state(peeked.state())?,
             place: place(peeked.place?).ok()?,
             message: stored_message(peeked.message?),
             receive_count: peeked.receive_count,
@@ -101,27 +96,6 @@ pub(crate) fn decode_response(
         next: response.next.map(place).transpose().ok()?,
         rows: response.looked_at as usize,
     })
-}
-
-/// Combines pages that start at the same position, but contain messages in different states. The
-/// result ends where the shortest page ends.
-pub(super) fn merge(pages: Vec<Peeked>, count_max: usize) -> Peeked {
-    let end = pages.iter().filter_map(|page| page.next).min();
-    let rows = pages.iter().map(|page| page.rows).max().unwrap_or(0);
-    let messages = pages.into_iter().flat_map(|page| page.messages);
-    let mut messages: Vec<_> = messages
-        .filter(|row| end.is_none_or(|end| row.place < end))
-        .collect();
-    // A message is in two pages if its state changed between the requests.
-    messages.sort_by_key(|row| row.place);
-    messages.dedup_by_key(|row| row.place);
-    let next = messages.get(count_max).map(|row| row.place).or(end);
-    messages.truncate(count_max);
-    Peeked {
-        messages,
-        next,
-        rows,
-    }
 }
 
 fn state_message(state: MessageState) -> proto::MessageState {

@@ -2,8 +2,8 @@
 //! See [`Attempt`].
 
 use squorum_meta::{Command, MetaRejection, Outcome, read};
+use squorum_types::Caller;
 use squorum_types::service::ServiceError;
-use squorum_types::{Attempt, Caller, Feature};
 
 use super::MetaHandle;
 use crate::error::failed_read;
@@ -16,7 +16,7 @@ impl MetaHandle {
         caller: &Caller,
         command: &Command,
     ) -> Result<Outcome, ServiceError> {
-        let encoded = match self.tracked_attempt(caller) {
+        let encoded = match caller.attempt {
             Some(attempt) => command.encode_with_attempt(self.new_call(), attempt),
             None => command.encode_with_call(self.new_call()),
         };
@@ -37,17 +37,11 @@ impl MetaHandle {
     /// reused its ID. We detect both situations by looking for a record of the other attempts in
     /// the local replica.
     pub(crate) fn may_have_other_attempts(&self, caller: &Caller) -> Result<bool, ServiceError> {
-        match self.tracked_attempt(caller) {
+        match caller.attempt {
             Some(attempt) if attempt.number == 1 => {
                 read::has_attempts(&self.store, attempt).map_err(failed_read)
             }
             attempt => Ok(attempt.is_some()),
         }
-    }
-
-    fn tracked_attempt(&self, caller: &Caller) -> Option<Attempt> {
-        caller
-            .attempt
-            .filter(|_| self.has_feature(Feature::RetryDetection))
     }
 }

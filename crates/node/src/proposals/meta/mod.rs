@@ -5,6 +5,7 @@ mod confirmed;
 mod region_mismatches;
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -63,6 +64,8 @@ pub struct MetaHandle {
     log_clock: LogClock,
     entropy: Arc<dyn Entropy>,
     notifiers: TaskNotifiers,
+    /// The last `work_version` at which there was no work item.
+    idle_work_version: Arc<AtomicU64>,
     leaders: LeaderClient,
     view: ClusterView,
     region_mismatches: RegionMismatchLog,
@@ -112,6 +115,7 @@ impl MetaHandle {
             log_clock,
             entropy: Arc::clone(&parts.entropy),
             notifiers,
+            idle_work_version: Arc::new(AtomicU64::new(u64::MAX)),
             leaders: leaders.clone(),
             view: parts.view.clone(),
             region_mismatches: RegionMismatchLog::default(),
@@ -129,17 +133,14 @@ impl MetaHandle {
     }
 
     /// Like [`propose`](Self::propose), for a command that the caller has checked against the
-    /// membership of the given version. It is rejected if the membership has changed since, provided
-    /// that the feature level supports this.
+    /// membership of the given version. It is rejected if the membership has changed since.
     pub async fn propose_guarded(
         &self,
         command: &Command,
         membership_version: u64,
     ) -> Result<Outcome, ServiceError> {
         let mut encoded = command.encode_with_call(self.new_call());
-        if self.has_feature(Feature::GuardedMembership) {
-            encoded.membership_version = membership_version;
-        }
+        encoded.membership_version = membership_version;
         self.propose_repeatedly(encoded, command).await
     }
 
@@ -355,6 +356,19 @@ impl MetaHandle {
 
     pub(crate) fn cluster(&self) -> Result<Option<Cluster>, NodeError> {
         Ok(read::cluster(&self.store)?)
+    }
+
+    /// Returns `true` if there is any work item. This is cheap enough to call for every send.
+    pub(crate) fn has_work(&self) -> Result<bool, ServiceError> {
+        let version = self.notifiers.work_version.load(Ordering::Acquire);
+        if self.idle_work_version.load(Ordering::Relaxed) == version {
+            return Ok(false);
+        }
+        let has_work = !self.work(None, 1)?.is_empty();
+        if !has_work {
+            self.idle_work_version.store(version, Ordering::Relaxed);
+        }
+        Ok(has_work)
     }
 
     pub(crate) fn work_of(

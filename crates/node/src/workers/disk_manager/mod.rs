@@ -15,7 +15,7 @@ use squorum_log::{Log, Space};
 use squorum_meta::ClusterMembership;
 use squorum_proto::cluster::SpaceReport;
 use squorum_store::{DiskNeeds, StateStore, Store};
-use squorum_types::{Feature, GroupId, NodeId};
+use squorum_types::{GroupId, NodeId};
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
@@ -165,9 +165,6 @@ impl DiskManager {
         let others = members.active().filter(|node| *node != view.node());
         let alive = others.filter(|node| view.is_alive(*node));
         let reports: Vec<_> = alive.filter_map(|node| view.report(node)).collect();
-        let all_support_standby = reports
-            .iter()
-            .all(|it| Feature::Standby.is_enabled_at(it.feature_level));
         let peers = BTreeMap::from_iter(reports.iter().filter_map(|report| {
             // A node that cannot measure its disk space never rejects sends, so we treat its usable
             // space as unlimited.
@@ -177,7 +174,7 @@ impl DiskManager {
             let peer = Peer {
                 usable_bytes: report.usable_bytes.unwrap_or(u64::MAX),
             };
-            (all_support_standby && replicates).then_some((report.node, peer))
+            replicates.then_some((report.node, peer))
         }));
         let quorums = voter_sets(&members, view.node())
             .into_iter()

@@ -5,8 +5,8 @@
 //!
 //! - In `groups`, each leader compares its group with the membership and the placement stored in the
 //!   metadata group, and makes one change at a time.
-//! - In `steps`, the leader of the metadata group watches the groups' configurations through gossip
-//!   and records when a member has finished joining or leaving.
+//! - In `steps`, the leader of the metadata group records when a member has finished joining or
+//!   leaving.
 //!
 //! The decisions are made by the pure functions in [`plan`](squorum_meta::plan). This module
 //! supplies their inputs and carries out the results. Every step is idempotent.

@@ -1,12 +1,10 @@
 //! Moves members through the stages of joining and leaving, and automatically readmits members that
 //! return with a new node ID. It also ends stop permits. This runs on the leader of the metadata group.
 
-use std::collections::BTreeMap;
-
-use squorum_cluster::{JoiningNode, NodeReport};
+use squorum_cluster::JoiningNode;
 use squorum_meta::command::{AdmitNode, NameMembers};
 use squorum_meta::{ClusterMembership, Command, MemberState, Outcome, plan};
-use squorum_types::{Feature, GroupId, GroupMembership, NodeId};
+use squorum_types::NodeId;
 
 use super::MembershipWorker;
 
@@ -57,25 +55,12 @@ impl MembershipWorker {
         if states.all(|state| state == MemberState::Active) {
             return None;
         }
-        let reports = membership.members.iter().filter_map(|member| {
-            let is_alive = self.members.view.is_alive(member.node);
-            self.members.view.report(member.node).filter(|_| is_alive)
-        });
-        let reports: Vec<_> = reports.collect();
-        let reporting = reports.iter().map(|report| report.node).collect();
-        let advance = if membership.placement.is_stored() {
-            let meta = super::groups::observed(&self.meta.group);
-            let ready = self.ready(meta.matched_indexes.keys().copied());
-            plan::next_placed_step(membership, &meta, &reporting, &ready)?
-        } else {
-            let (own, count) = (
-                self.members.reporter.report(),
-                1 + usize::from(self.shards.count()),
-            );
-            let others = reports.iter().map(|report| report.as_ref());
-            let groups = memberships(others.chain([&own]));
-            plan::next_step(membership, &groups, count, &reporting)?
-        };
+        let view = &self.members.view;
+        let nodes = membership.members.iter().map(|member| member.node);
+        let responding = nodes.filter(|it| view.is_alive(*it) && view.report(*it).is_some());
+        let meta = super::groups::observed(&self.meta.group);
+        let ready = self.ready(meta.matched_indexes.keys().copied());
+        let advance = plan::next_step(membership, &meta, &responding.collect(), &ready)?;
         let node = advance.node;
         let previous_state = match advance.from {
             MemberState::Admitted => "admitted",
@@ -114,12 +99,8 @@ impl MembershipWorker {
         waiting.iter().find_map(returned)
     }
 
-    /// If any member has changed its name, returns a command that stores the new names. Returns
-    /// `None` if the feature level does not support member names yet.
+    /// If any member has changed its name, returns a command that stores the new names.
     fn new_names(&self, membership: &ClusterMembership) -> Option<Command> {
-        if !self.meta.has_feature(Feature::MemberNames) {
-            return None;
-        }
         let reported = |node| match node == self.members.view.node() {
             true => Some(self.members.reporter.name.clone()),
             false => Some(self.members.view.report(node)?.name.clone()),
@@ -131,28 +112,4 @@ impl MembershipWorker {
     fn reported_address(&self, node: NodeId) -> Option<String> {
         self.members.view.report(node)?.address.clone()
     }
-}
-
-/// Returns the configuration of each group as reported by its leader. If several nodes claim to be
-/// the leader, the one with the highest term is used.
-fn memberships<'a>(
-    reports: impl Iterator<Item = &'a NodeReport>,
-) -> BTreeMap<GroupId, GroupMembership> {
-    let mut newest: BTreeMap<GroupId, (u64, &GroupMembership)> = BTreeMap::new();
-    for report in reports {
-        let led = report.groups.iter();
-        let led = led.filter(|group| group.leader == Some(report.node));
-        // Skip reports without any voters. They come from older versions, which do not report the
-        // group's configuration.
-        for group in led.filter(|group| !group.membership.voters.is_empty()) {
-            let known = newest.get(&group.group);
-            if known.is_none_or(|(term, _)| *term < group.term) {
-                newest.insert(group.group, (group.term, &group.membership));
-            }
-        }
-    }
-    let newest = newest.into_iter();
-    newest
-        .map(|(group, (_, membership))| (group, membership.clone()))
-        .collect()
 }

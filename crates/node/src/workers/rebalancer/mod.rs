@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use squorum_cluster::{ClusterPeers, MembershipWatch, stopped};
+use squorum_cluster::{ClusterPeers, stopped};
 use squorum_meta::command::PlacementChange;
 use squorum_meta::plan::{self, MoveReason, Observations, RebalancePlan};
 use squorum_meta::{Command, Outcome};
@@ -49,7 +49,6 @@ impl Rebalancer {
     async fn rebalance(&self) {
         let mut membership = self.members.membership.clone();
         let mut down_since = BTreeMap::new();
-        wait_for_placement(membership.clone()).await;
         loop {
             match self.meta.group.can_serve_locally() {
                 true => self.round(&mut down_since).await,
@@ -112,13 +111,6 @@ impl Rebalancer {
         if !plan.new_shards.is_empty() {
             tracing::info!(count = plan.new_shards.len(), "adding shards");
         }
-    }
-}
-
-/// Waits until the placement is stored. A derived one cannot be changed.
-async fn wait_for_placement(mut membership: MembershipWatch) {
-    while !membership.get().placement.is_stored() {
-        membership.changed().await;
     }
 }
 

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use squorum_cluster::{MembershipWatch, stopped};
+use squorum_cluster::stopped;
 use squorum_proto::cluster::{PartitionLoad, ShardLoad};
 use squorum_queue::messages_range;
 use squorum_store::{StateStore, Store};
@@ -29,7 +29,6 @@ const MESSAGE_BYTES_MAX: u64 = 1 << 20;
 pub(crate) struct LoadSampler {
     pub(crate) store: StateStore,
     pub(crate) shards: Shards,
-    pub(crate) membership: MembershipWatch,
 }
 
 impl LoadSampler {
@@ -41,7 +40,6 @@ impl LoadSampler {
     }
 
     async fn sample(&self) {
-        super::wait_for_placement(self.membership.clone()).await;
         let mut sampled_at = Instant::now();
         for round in 0..=u64::MAX {
             let elapsed = std::mem::replace(&mut sampled_at, Instant::now()).elapsed();

@@ -14,7 +14,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use super::observe::milliseconds;
-use super::{observe, propose, wait_for_placement};
+use super::{observe, propose};
 use crate::options::RebalanceOptions;
 use crate::proposals::MetaHandle;
 
@@ -40,7 +40,6 @@ enum Scan {
 impl Widener {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let work = async {
-            wait_for_placement(self.members.membership.clone()).await;
             loop {
                 self.lead().await;
                 sleep(INTERVAL).await;

@@ -23,8 +23,8 @@
 
 use std::collections::BTreeSet;
 
-use squorum_meta::{ClusterId, FeatureLevel, Member, MemberState, Placement, ReplicationFactor};
-use squorum_types::{Feature, NodeId, TimeLimits};
+use squorum_meta::{ClusterId, Member, MemberState, Placement};
+use squorum_types::{FEATURE_LEVEL_MIN, NodeId};
 
 use super::disagreement::disagreement;
 use super::introduction::Introduction;
@@ -188,7 +188,13 @@ fn join(
     let bootstrapped = records
         .iter()
         .filter(|(_, _, r)| r.stage >= Stage::Bootstrapped);
-    if let Some((address, _, record)) = bootstrapped.max_by_key(|(_, _, r)| r.membership_version) {
+    if let Some((address, seed, record)) = bootstrapped.max_by_key(|it| it.2.membership_version) {
+        // The seed cannot convert its cluster, and a join would keep others from converting it.
+        if seed.feature_level < FEATURE_LEVEL_MIN {
+            return Err(BootstrapError::OlderCluster((*address).to_owned()));
+        } else if seed.feature_level == FEATURE_LEVEL_MIN && !record.placement.is_stored() {
+            return Err(BootstrapError::JoinBeforeUpgrade((*address).to_owned()));
+        }
         return join_bootstrapped(own, address, record, replies).map(Some);
     }
     let mut wait_reason = None;
@@ -332,7 +338,7 @@ fn create_cluster(own: &Introduction, replies: &[SeedReply], new_id: ClusterId) 
         _ => Stage::Bootstrapping,
     };
     let nodes = members.iter().map(|member| member.node).collect();
-    let placement = Placement::everywhere(replication_factor(own), &nodes, own.shard_count);
+    let placement = Placement::everywhere(own.replication_factor, &nodes, own.shard_count);
     BootstrapStep::Write(ClusterRecord {
         cluster_id: new_id,
         members,
@@ -343,26 +349,16 @@ fn create_cluster(own: &Introduction, replies: &[SeedReply], new_id: ClusterId) 
         // We can use our own feature level, because `disagreement` has already checked that every
         // seed has the same one.
         feature_level: own.feature_level,
-        limits: match Feature::MaxRoundTrip.is_enabled_at(own.feature_level) {
-            true => own.limits,
-            false => TimeLimits::DEFAULT,
-        },
+        limits: own.limits,
         placement,
     })
-}
-
-/// Returns the replication factor of a cluster that `seed` takes part in bootstrapping.
-fn replication_factor(seed: &Introduction) -> Option<ReplicationFactor> {
-    let is_supported = FeatureLevel::at(seed.feature_level).has(Feature::Placement);
-    seed.replication_factor.filter(|_| is_supported)
 }
 
 /// Returns the member that `seed` becomes. Its zone is stored from the start, so that the first
 /// moves already spread the replicas over the zones.
 fn initial_member(seed: &Introduction, address: String) -> Member {
-    let zone = replication_factor(seed).map(|_| seed.zone.clone());
     Member {
-        zone: zone.unwrap_or_default(),
+        zone: seed.zone.clone(),
         ..Member::active(seed.node, address)
     }
 }

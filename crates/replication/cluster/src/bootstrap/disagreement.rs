@@ -1,6 +1,6 @@
 use std::collections::BTreeMap;
 
-use squorum_meta::{ACTIVE_MAX, MEMBERS_MAX, ReplicationFactor};
+use squorum_meta::MEMBERS_MAX;
 use squorum_types::NodeId;
 
 use super::decide::SeedReply;
@@ -36,10 +36,10 @@ pub(super) fn disagreement(own: &Introduction, replies: &[SeedReply]) -> Option<
         }
         if seed.replication_factor != own.replication_factor {
             return Some(format!(
-                "seed {address} has {}, but this node has {}; use the same \
-                 --replication-factor on all seeds",
-                describe(seed.replication_factor),
-                describe(own.replication_factor)
+                "seed {address} has replication factor {}, but this node has {}; use the \
+                 same --replication-factor on all seeds",
+                seed.replication_factor.get(),
+                own.replication_factor.get()
             ));
         }
         if seed.limits != own.limits {
@@ -71,27 +71,8 @@ pub(super) fn disagreement(own: &Introduction, replies: &[SeedReply]) -> Option<
             own.seeds
         ));
     }
-    too_many_seeds(own)
-}
-
-fn too_many_seeds(own: &Introduction) -> Option<String> {
     let count = own.seeds.addresses().len();
-    if count > MEMBERS_MAX {
-        return Some(format!(
-            "there are {count} seeds, but a cluster can have at most {MEMBERS_MAX} members"
-        ));
-    }
-    (count > ACTIVE_MAX && own.replication_factor.is_none()).then(|| {
-        format!(
-            "there are {count} seeds, but a cluster without a replication factor can have at \
-             most {ACTIVE_MAX} members; start all seeds with --replication-factor 3"
-        )
+    (count > MEMBERS_MAX).then(|| {
+        format!("there are {count} seeds, but a cluster can have at most {MEMBERS_MAX} members")
     })
-}
-
-fn describe(factor: Option<ReplicationFactor>) -> String {
-    match factor {
-        Some(factor) => format!("replication factor {}", factor.get()),
-        None => "no replication factor".to_owned(),
-    }
 }

@@ -20,7 +20,7 @@ pub struct Introduction {
     /// Number of shards that this node would create in a new cluster.
     pub shard_count: u16,
     /// The replication factor that this node would set in a new cluster.
-    pub replication_factor: Option<ReplicationFactor>,
+    pub replication_factor: ReplicationFactor,
     /// The time limits that this node would set in a new cluster.
     pub limits: TimeLimits,
     /// The node's zone, or an empty string if it has none.
@@ -44,7 +44,7 @@ impl From<&Introduction> for proto::Introduction {
             address: introduction.address.clone().unwrap_or_default(),
             seeds: introduction.seeds.addresses().to_vec(),
             shard_count: introduction.shard_count.into(),
-            replication_factor: ReplicationFactor::encode(introduction.replication_factor),
+            replication_factor: introduction.replication_factor as u32,
             max_round_trip_ms: introduction.limits.encode(),
             zone: introduction.zone.clone(),
             name: introduction.name.clone(),
@@ -69,7 +69,8 @@ impl TryFrom<proto::Introduction> for Introduction {
             return Err(MalformedError("name"));
         }
         Ok(Introduction {
-            replication_factor: ReplicationFactor::decode(introduction.replication_factor)?,
+            replication_factor: ReplicationFactor::decode(introduction.replication_factor)?
+                .unwrap_or(ReplicationFactor::default_for(introduction.seeds.len())),
             limits: TimeLimits::decode(introduction.max_round_trip_ms)
                 .ok_or(MalformedError("round trip"))?,
             zone: introduction.zone,

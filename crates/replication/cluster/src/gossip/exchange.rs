@@ -70,10 +70,7 @@ impl Gossip {
         connection: &Connection,
         report: proto::NodeReport,
     ) -> Result<GossipReply, GossipError> {
-        let previous = self
-            .view
-            .report(node)
-            .filter(|_| self.view.policy().has_sparse_gossip);
+        let previous = self.view.report(node);
         let known = previous.as_ref().map_or(&[][..], |report| &report.groups);
         let request = proto::GossipRequest {
             known_digests: known.iter().filter_map(digests::newest).collect(),
@@ -90,19 +87,14 @@ impl Gossip {
     }
 
     /// Returns the report to include in a request. The receiver only reads the caller's ID and
-    /// address, so sparse gossip omits the other fields.
+    /// address, so the other fields are omitted.
     pub(super) fn report_for_request(&self) -> proto::NodeReport {
-        if self.view.policy().has_sparse_gossip {
-            return proto::NodeReport {
-                node: self.reporter.node.0,
-                address: self.reporter.address.clone().unwrap_or_default(),
-                wall_clock_ms: self.reporter.clock.now().0,
-                ..proto::NodeReport::default()
-            };
+        proto::NodeReport {
+            node: self.reporter.node.0,
+            address: self.reporter.address.clone().unwrap_or_default(),
+            wall_clock_ms: self.reporter.clock.now().0,
+            ..proto::NodeReport::default()
         }
-        let report = self.reporter.report();
-        self.incarnations.record_own_report(&report);
-        report.into()
     }
 
     /// Records the decision of `node` about this node's identity.

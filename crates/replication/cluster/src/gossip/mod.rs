@@ -122,13 +122,10 @@ impl Gossip {
             self.view.tick();
             self.view.publish_alive();
             self.clocks.check_for_jumps();
-            if self.view.policy().has_sparse_gossip {
-                self.peers.stop_pinging_while_idle();
-                self.incarnations.record_own_report(&self.reporter.report());
-                if closed_at.elapsed() >= IDLE_TIMEOUT {
-                    self.peers.close_idle_connections();
-                    closed_at = Instant::now();
-                }
+            self.incarnations.record_own_report(&self.reporter.report());
+            if closed_at.elapsed() >= IDLE_TIMEOUT {
+                self.peers.close_idle_connections();
+                closed_at = Instant::now();
             }
         }
     }

@@ -117,10 +117,12 @@ fn electorates(
 ) -> Vec<(&BTreeSet<NodeId>, BTreeSet<GroupId>)> {
     let groups = membership.placement.iter();
     let held = groups.filter(|(group, _)| membership.holds(own, *group));
-    let mut electorates = Vec::<(_, BTreeSet<_>)>::new();
+    let mut electorates = Vec::<(&BTreeSet<NodeId>, BTreeSet<_>)>::new();
     for (group, placed) in held {
         match electorates.last_mut() {
-            Some((_, groups)) if !membership.policy().isolates_shard_failures => {
+            Some((voters, groups))
+                if membership.is_fully_replicated() && **voters == placed.replicas =>
+            {
                 groups.insert(group);
             }
             _ => electorates.push((&placed.replicas, [group].into())),

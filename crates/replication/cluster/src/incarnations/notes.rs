@@ -2,7 +2,7 @@
 //! entries that they have acknowledged.
 //!
 //! The data is stored in a node-local row of the state store, next to the [cluster
-//! record](crate::record). Version 0.1.0 neither reads nor deletes this row.
+//! record](crate::record).
 
 use std::collections::BTreeMap;
 

@@ -5,11 +5,9 @@
 //!    without counting the node, and if it can also reach the leader of every group.
 //! 2. The cluster is available if a majority of its members can serve requests in this way. Every
 //!    acknowledged entry is then stored on at least one of those members.
-//! 3. Members running version 0.1.0 do not report which peers they can reach. We assume that they
-//!    can reach every member that responded to us in the same round of requests.
-//! 4. If the node has been removed from the cluster, the cluster does not need it. It is enough for
+//! 3. If the node has been removed from the cluster, the cluster does not need it. It is enough for
 //!    one member to report the removal.
-//! 5. Rules 1 and 2 apply separately to each set of voters among the groups that the node stores.
+//! 4. Rules 1 and 2 apply separately to each set of voters among the groups that the node stores.
 //!    During a move, both the old and the new voters need a majority.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -104,7 +102,9 @@ fn check_voters(
     for (member, reply) in replies.iter().filter(|it| voters.contains(&it.0.node)) {
         let reason = match reply {
             MemberReply::Report(report) => {
-                unavailability_reason(voters, groups, report, &reachable(node, report, replies))
+                // The report may have been created before `node` failed.
+                let reachable = &report.reachable_members - &BTreeSet::from([node]);
+                unavailability_reason(voters, groups, report, &reachable)
             }
             MemberReply::Failed(reason) => Some(format!("is not responding: {reason}")),
             MemberReply::Removed => None,
@@ -121,23 +121,6 @@ fn check_voters(
         true => "the cluster has no other members".to_owned(),
         false => reasons.join("; "),
     })
-}
-
-/// Returns the members that the sender of `report` can reach. `node` is always excluded, because
-/// the report may have been created before that node failed.
-fn reachable(
-    node: NodeId,
-    report: &NodeReport,
-    replies: &[(Member, MemberReply)],
-) -> BTreeSet<NodeId> {
-    let responded = replies.iter();
-    let responded = responded.filter(|(_, reply)| matches!(reply, MemberReply::Report(_)));
-    let mut reachable = match report.reachable_members.is_empty() {
-        true => responded.map(|(member, _)| member.node).collect(),
-        false => report.reachable_members.clone(),
-    };
-    reachable.remove(&node);
-    reachable
 }
 
 /// Checks whether a member can serve requests using only the peers in `reachable`. If it cannot,

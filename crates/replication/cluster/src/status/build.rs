@@ -87,7 +87,7 @@ fn operational_status(input: &StatusInput<'_>) -> ClusterStatus {
         feature_level: Some(input.feature_levels.lowest),
         max_round_trip_ms: Some(input.record.limits.max_round_trip_ms()),
         health,
-        placement: placement::placement_status(input.membership, input.members),
+        placement: Some(placement::placement_status(input.membership, input.members)),
         nodes: members
             .map(|member| node_status(input, member, &groups))
             .collect(),
@@ -112,16 +112,12 @@ pub(super) fn has_majority_without(input: &StatusInput<'_>, member: NodeId) -> b
     })
 }
 
-/// Returns the voters of the metadata group, and of each shard that has a condition of its own.
+/// Returns the voters of each group.
 pub(super) fn quorums<'a>(
     input: &StatusInput<'a>,
 ) -> impl Iterator<Item = (GroupId, BTreeSet<NodeId>)> + use<'a> {
-    let (membership, members) = (input.membership, input.members);
-    let groups = membership.placement.iter().map(|(group, _)| group);
-    let evaluated = groups.filter(move |group| {
-        *group == GroupId::META || placement::condition(membership, members, *group).is_some()
-    });
-    evaluated.map(|group| (group, membership.voters(group)))
+    let groups = input.membership.placement.iter();
+    groups.map(|(group, placed)| (group, placed.replicas.clone()))
 }
 
 /// Returns the members that count toward the cluster's majority, which are the voters of the

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use squorum_meta::{MEMBERS_MAX, Member, MemberState};
+use squorum_meta::{Member, MemberState};
 use squorum_types::{GroupId, NodeId};
 
 use super::build::{
@@ -54,7 +54,7 @@ pub(super) fn findings(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) ->
     findings.extend(members.filter_map(|member| full_disk(input, member)));
     findings.extend(several_versions(input));
     findings.extend(upgrade(input).filter(|_| has_majority(input)));
-    findings.extend(membership_changes(input, groups));
+    findings.extend(membership_changes(input));
     findings.extend(
         input
             .waiting
@@ -73,9 +73,9 @@ fn cut_off(input: &StatusInput<'_>) -> Option<Finding> {
     }
     let all = voting_members(input).count();
     let (alive, needed) = (alive_count(input), majority(all));
-    let voters = match input.membership.policy().isolates_shard_failures {
-        true => "voters of the metadata group",
-        false => "members, including itself",
+    let voters = match input.membership.is_fully_replicated() {
+        true => "members, including itself",
+        false => "voters of the metadata group",
     };
     Some(Finding::new(
         FindingKind::NoQuorum,
@@ -88,7 +88,7 @@ fn cut_off(input: &StatusInput<'_>) -> Option<Finding> {
 }
 
 /// Returns a finding for each member that is joining or leaving the cluster.
-fn membership_changes(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) -> Vec<Finding> {
+fn membership_changes(input: &StatusInput<'_>) -> Vec<Finding> {
     let finding = |member: &Member| {
         let node = input.names.label(member.node);
         let (kind, change) = match (member.state, member.replaces) {
@@ -102,24 +102,13 @@ fn membership_changes(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) -> 
             }
             (_, None) => (FindingKind::NodeJoining, "joining the cluster".to_owned()),
         };
-        if input.membership.placement.is_stored() {
-            let count = held_shards(input.membership, member.node);
-            return Some(Finding::new(
-                kind,
-                format!("node {node} is {change}"),
-                format!("The node currently stores {}.", counted(count, "shard")),
-                "No action is needed. If the change makes no progress, run `squorum cluster \
-                 rebalance status` to see what it is waiting for.",
-            ));
-        }
-        let is_voter = |group: &&ObservedGroup<'_>| group.voters().contains(&member.node);
-        let (voting, all) = (groups.iter().filter(is_voter).count(), groups.len());
+        let count = held_shards(input.membership, member.node);
         Some(Finding::new(
             kind,
             format!("node {node} is {change}"),
-            format!("The node is currently a voter in {voting} of {all} Raft groups."),
-            "No action is needed. The membership change will complete automatically, \
-             provided that a majority of the members is running.",
+            format!("The node currently stores {}.", counted(count, "shard")),
+            "No action is needed. If the change makes no progress, run `squorum cluster \
+                 rebalance status` to see what it is waiting for.",
         ))
     };
     let members = input.membership.members.iter();
@@ -139,8 +128,6 @@ fn waiting(input: &StatusInput<'_>, candidate: &JoiningNode) -> Finding {
         .or_else(|| members.find(|member| !member.is_alive));
     let level = input.feature_levels.meta;
     let stopped_shards = shards_in(input.membership, input.members, GroupCondition::Unavailable);
-    let members_max = input.membership.policy().members_max;
-    let is_full = input.membership.members.len() >= members_max;
     let next_step = match lost.map(|lost| input.names.label(lost.node)) {
         _ if !has_majority(input) => {
             "A new node cannot restore the majority, because a majority is needed to add \
@@ -155,10 +142,6 @@ fn waiting(input: &StatusInput<'_>, candidate: &JoiningNode) -> Finding {
         _ if !stopped_shards.is_empty() => format!(
             "A new node cannot restore the majority of a shard. First start the unreachable members, \
              or run `squorum shard recover` if they are lost. Then run `squorum node add {node}`."
-        ),
-        None if is_full && members_max < MEMBERS_MAX => format!(
-            "The cluster needs a replication factor to grow further. Set one with `squorum cluster \
-             set --replication-factor`, and then run `squorum node add {node}`."
         ),
         Some(lost) => format!(
             "If node {lost} is permanently lost, run `squorum node replace {lost}`. To \

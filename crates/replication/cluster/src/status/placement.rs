@@ -32,18 +32,17 @@ pub(super) fn running_voters(
     voters.filter(|it| is_running(members, **it, group)).count()
 }
 
-/// Returns the condition of `group`, or `None` if groups do not fail on their own.
+/// Returns the condition of `group`, or `None` if there is no such group.
 pub(super) fn condition(
     membership: &ClusterMembership,
     members: &[ObservedMember],
     group: GroupId,
 ) -> Option<GroupCondition> {
-    let (placed, policy) = (membership.placement.group(group), membership.policy());
-    let placed = placed.filter(|_| policy.isolates_shard_failures)?;
+    let placed = membership.placement.group(group)?;
     let running = running_voters(members, group, &placed.replicas);
     let wanted = match group {
         GroupId::META => placed.replicas.len(),
-        _ => policy.replicas_max.min(membership.active().count()),
+        _ => (membership.placement.factor().get()).min(membership.active().count()),
     };
     Some(if !placed.is_open {
         GroupCondition::Starting
@@ -83,15 +82,15 @@ pub(super) fn held_shards(membership: &ClusterMembership, node: NodeId) -> usize
 pub(crate) fn placement_status(
     membership: &ClusterMembership,
     members: &[ObservedMember],
-) -> Option<PlacementStatus> {
+) -> PlacementStatus {
     let placement = &membership.placement;
     let count = |condition| shards_in(membership, members, condition).len() as u32;
-    Some(PlacementStatus {
-        replication_factor: placement.replication_factor? as u32,
+    PlacementStatus {
+        replication_factor: placement.factor() as u32,
         is_paused: placement.is_paused,
         shard_count: placement.shard_count().into(),
         under_replicated_shards: count(GroupCondition::UnderReplicated),
         unavailable_shards: count(GroupCondition::Unavailable),
         moves_in_progress: moving_groups(membership).len() as u32,
-    })
+    }
 }

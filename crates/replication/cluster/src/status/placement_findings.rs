@@ -85,6 +85,8 @@ fn under_replicated(input: &StatusInput<'_>) -> Option<Finding> {
     );
     let subject = subject(&shards, "shard", ["is", "are"])?;
     let (why, next_step) = match stopped_voters(input, &shards) {
+        // No other node can take these replicas, and the stopped members have their own findings.
+        Some(_) if input.membership.is_fully_replicated() => return None,
         Some(nodes) => (
             format!("The replicas on {nodes} are not running."),
             "Do not stop any other node. The missing replicas are rebuilt on other nodes once \
@@ -138,14 +140,15 @@ fn too_few_zones(zones: &ZoneCheck) -> Option<Finding> {
 }
 
 fn too_few_members(input: &StatusInput<'_>) -> Option<Finding> {
-    let factor = input.membership.policy().members_min;
+    let factor = input.membership.placement.factor().get();
     let count = input.membership.active().count();
-    (count < factor).then(|| {
+    // One node is a deliberate choice, and three or four tolerate a failure.
+    (count == 2).then(|| {
         Finding::new(
             FindingKind::TooFewMembers,
             format!("the cluster has fewer members than its replication factor of {factor}"),
             format!("Each shard is stored on only {}.", counted(count, "node")),
-            format!("Add {}.", counted(factor - count, "node")),
+            "Add a third node.",
         )
     })
 }

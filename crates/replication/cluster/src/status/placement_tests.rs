@@ -1,4 +1,4 @@
-//! Tests the status of a cluster that has a replication factor.
+//! Tests the status of a cluster with more members than replicas.
 #![allow(clippy::unwrap_used)]
 
 use std::collections::BTreeMap;

@@ -203,7 +203,7 @@ fn json_names_and_values_are_stable() {
     let json = serde_json::to_value(scenario.status()).unwrap();
     assert_eq!(json["cluster_id"], "01010101010101010101010101010101");
     assert_eq!(json["this_node"], "0000000000000001");
-    assert_eq!(json["verdict"], "degraded");
+    assert_eq!(json["health"], "degraded");
     assert_eq!(json["nodes"][2]["id"], "0000000000000003");
     assert_eq!(json["nodes"][2]["state"], "unreachable");
     assert_eq!(json["nodes"][0]["state"], "alive");
@@ -215,74 +215,6 @@ fn json_names_and_values_are_stable() {
     assert_eq!(json["groups"][1]["replicas"][0]["digest_index"], 2001);
     assert_eq!(json["findings"][0]["severity"], "warning");
     assert_eq!(json["findings"][0]["code"], "node-unreachable");
-}
-
-#[test]
-fn health_is_serialized_under_both_names() {
-    for (health, current, legacy) in [
-        (ClusterHealth::Healthy, "healthy", "well"),
-        (ClusterHealth::Degraded, "degraded", "degraded"),
-        (ClusterHealth::NoQuorum, "unavailable", "no-quorum"),
-    ] {
-        let status = ClusterStatus {
-            health,
-            ..Scenario::new().status()
-        };
-        let mut json = serde_json::to_value(&status).unwrap();
-        assert_eq!(json["health"], current);
-        assert_eq!(json["verdict"], legacy);
-        let parse = |json: &serde_json::Value| serde_json::from_str(&json.to_string()).ok();
-        assert_eq!(parse(&json), Some(status.clone()));
-        json.as_object_mut().unwrap().remove("health");
-        assert_eq!(parse(&json), Some(status));
-        json.as_object_mut().unwrap().remove("verdict");
-        assert_eq!(parse(&json), None);
-    }
-}
-
-#[test]
-fn renamed_fields_are_also_serialized_under_their_legacy_names() {
-    let json = serde_json::to_value(Scenario::new().status()).unwrap();
-    let (node, replica) = (&json["nodes"][1], &json["groups"][1]["replicas"][0]);
-    for (object, current, legacy, value) in [
-        (node, "last_seen_ms", "last_heard_ms", json!(100)),
-        (node, "leader_count", "leads", json!(1)),
-        (replica, "is_voter", "votes", json!(true)),
-        (replica, "applied_index", "applied", json!(2001)),
-    ] {
-        assert_eq!((&object[current], &object[legacy]), (&value, &value));
-    }
-}
-
-#[test]
-fn the_status_of_an_older_node_can_be_deserialized() {
-    let json = json!({
-        "cluster_id": "01010101010101010101010101010101",
-        "this_node": "0000000000000001",
-        "version": "0.1.0",
-        "feature_level": 2,
-        "verdict": "well",
-        "nodes": [{
-            "id": "0000000000000001", "name": "node1", "address": "node1:9326", "state": "alive",
-            "membership": "active", "replaces": null, "last_heard_ms": 7, "version": "0.1.0",
-            "leads": 9, "disk_free_bytes": 1, "disk_total_bytes": 2, "clock_offset_ms": -1
-        }],
-        "waiting": [],
-        "groups": [{
-            "name": "meta", "leader": "0000000000000001", "term": 1,
-            "replicas": [{
-                "node": "0000000000000001", "votes": true, "applied": 5, "lag_entries": 0,
-                "digest": null, "digest_index": null
-            }]
-        }],
-        "findings": [{"severity": "info", "what": "a", "why": "b", "next_step": "c"}]
-    });
-    let status: ClusterStatus = serde_json::from_str(&json.to_string()).unwrap();
-    assert_eq!(status.health, ClusterHealth::Healthy);
-    let (node, replica) = (&status.nodes[0], &status.groups[0].replicas[0]);
-    assert_eq!((node.last_seen_ms, node.leader_count), (Some(7), 9));
-    assert_eq!((replica.is_voter, replica.applied_index), (true, Some(5)));
-    assert_eq!(status.findings[0].code, None);
 }
 
 #[test]

@@ -1,7 +1,5 @@
 //! Detects problems with the size of the cluster and with this node's seeds.
 
-use squorum_meta::MemberState;
-
 use super::build::has_majority;
 use super::{Finding, FindingKind, StatusInput};
 use crate::{Seed, SeedState};
@@ -77,11 +75,7 @@ fn alone(input: &StatusInput<'_>) -> Option<Finding> {
 /// changes are complete. The finding advises adding a third member. That is impossible without a
 /// majority, so no finding is returned if the majority has been lost.
 fn two_members(input: &StatusInput<'_>) -> Option<Finding> {
-    let membership = input.membership;
-    let staying = membership.members.iter().filter(|member| {
-        member.state != MemberState::Leaving && membership.replacement_of(member.node).is_none()
-    });
-    (staying.count() == 2 && has_majority(input)).then(|| {
+    (input.membership.staying_count() == 2 && has_majority(input)).then(|| {
         Finding::new(
             FindingKind::TwoMembers,
             "a cluster with two members cannot tolerate any failure",

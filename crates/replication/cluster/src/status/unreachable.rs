@@ -13,8 +13,7 @@ use super::{Finding, FindingKind, GroupCondition};
 use crate::ObservedMember;
 use crate::view::majority;
 
-/// If more members than this are unreachable, one finding describes all of them. A cluster without
-/// a replication factor never reaches this number.
+/// If more members than this are unreachable, one finding describes all of them.
 const SEPARATE_FINDINGS_MAX: usize = 5;
 
 /// The advice for members whose data may be needed to restore the majority of a shard.

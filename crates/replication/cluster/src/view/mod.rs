@@ -28,7 +28,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use squorum_meta::{ClusterMembership, ClusterPolicy};
+use squorum_meta::ClusterMembership;
 use squorum_types::{GroupId, NodeId, TimeLimits};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
@@ -158,10 +158,6 @@ impl ClusterView {
         Arc::clone(&self.inner.members.lock().membership)
     }
 
-    pub(super) fn policy(&self) -> ClusterPolicy {
-        self.inner.members.lock().membership.policy()
-    }
-
     /// Returns `true` if the cluster is so small that every member is polled in every interval.
     pub(super) fn polls_all_constantly(&self) -> bool {
         self.inner.members.lock().paces.is_empty()
@@ -239,9 +235,7 @@ impl ClusterView {
     /// a node that has just started does not skip any group.
     pub fn is_group_available(&self, group: GroupId) -> bool {
         let members = self.inner.members.lock();
-        let placement = &members.membership.placement;
-        let group = placement.group(group);
-        let Some(group) = group.filter(|_| placement.policy().isolates_shard_failures) else {
+        let Some(group) = members.membership.placement.group(group) else {
             return true;
         };
         let now = Instant::now();

@@ -71,7 +71,7 @@ impl Pace {
 /// Returns the pace of each member that `own` does not need to poll constantly.
 pub(super) fn paces(own: NodeId, membership: &ClusterMembership) -> BTreeMap<NodeId, Pace> {
     let placement = &membership.placement;
-    if membership.members.len() <= SMALL_CLUSTER_MAX || !placement.policy().has_sparse_gossip {
+    if membership.members.len() <= SMALL_CLUSTER_MAX {
         return BTreeMap::new();
     }
     // Include the nodes that are about to become voters, so that their reports are complete by then.

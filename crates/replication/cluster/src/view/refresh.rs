@@ -40,10 +40,7 @@ impl ClusterView {
     ///
     /// This is stricter than [`Self::is_alive`], which is still true for a member that failed a
     /// moment ago, and than [`Self::report`], which may be from before the member restarted.
-    pub(crate) async fn new_reports(
-        &self,
-        nodes: &BTreeSet<NodeId>,
-    ) -> BTreeMap<NodeId, Arc<NodeReport>> {
+    pub async fn new_reports(&self, nodes: &BTreeSet<NodeId>) -> BTreeMap<NodeId, Arc<NodeReport>> {
         let started = Instant::now();
         self.poll_all_since(started);
         loop {

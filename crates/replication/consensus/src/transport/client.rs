@@ -1,7 +1,6 @@
 use std::fmt;
 use std::future::Future;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -239,11 +238,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         _option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
         let _pending = self.ballots.begin_request(RequestKind::Vote, self.node);
-        let mut request = messages::vote_request(self.group, &request);
-        let sends_origin = &self.transport.registry.sends_transfer_origins;
-        if !sends_origin.load(Ordering::Relaxed) {
-            request.transfer_from = None;
-        }
+        let request = messages::vote_request(self.group, &request);
         let rpc = |mut client: RaftClient<_>| async move { client.vote(request).await };
         let response = self.request(VOTE_TIMEOUT, rpc).await.and_then(|response| {
             messages::to_vote_response(response).map_err(|status| malformed(&status))

@@ -118,12 +118,6 @@ impl RaftTransport {
         flag.store(is_delayed, Ordering::Relaxed);
     }
 
-    /// Makes the vote requests of a leadership transfer name the leader that started it.
-    pub fn send_transfer_origins(&self) {
-        let flag = &self.registry.sends_transfer_origins;
-        flag.store(true, Ordering::Relaxed);
-    }
-
     /// Returns how often this node has lost the leadership of a group without transferring it.
     pub fn lost_leaderships(&self) -> u64 {
         self.registry.lost_leaderships.load(Ordering::Relaxed)

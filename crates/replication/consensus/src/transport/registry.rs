@@ -34,8 +34,6 @@ pub(crate) struct Registry {
     pub(super) lost_leaderships: AtomicU64,
     /// See [`RaftTransport::delay_campaigns`](super::RaftTransport::delay_campaigns).
     pub(crate) are_campaigns_delayed: Arc<AtomicBool>,
-    /// See [`RaftTransport::send_transfer_origins`](super::RaftTransport::send_transfer_origins).
-    pub(super) sends_transfer_origins: AtomicBool,
     pub(super) snapshots: SnapshotMetrics,
     /// See [`RaftTransport::pause_shards`](super::RaftTransport::pause_shards).
     pub(super) are_shards_paused: AtomicBool,

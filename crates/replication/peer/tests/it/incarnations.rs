@@ -65,17 +65,13 @@ async fn a_response_from_an_unadmitted_incarnation_is_rejected() {
     assert_eq!(echo_call(&connection, "hello").await.unwrap(), "1:hello");
 }
 
-/// Nodes that run version 0.1.0 do not send an incarnation, so we must accept them until
-/// incarnations become mandatory.
 #[tokio::test]
-async fn a_peer_without_an_incarnation_is_accepted_until_one_is_required() {
+async fn a_process_without_an_incarnation_cannot_act_as_an_admitted_member() {
     let node = Node::start(2, Some(CLUSTER)).await;
     let caller = peers(1, Some(CLUSTER));
     caller.set_address(NodeId(2), node.address.to_string());
     let connection = caller.connection(NodeId(2), Lane::Request).unwrap();
-    node.peers.admit(NodeId(1), start(1));
-    caller.admit(NodeId(2), start(1));
     assert_eq!(echo_call(&connection, "hello").await.unwrap(), "1:hello");
-    node.peers.require_incarnations();
+    node.peers.admit(NodeId(1), start(1));
     assert!(echo_call(&connection, "hello").await.is_err());
 }

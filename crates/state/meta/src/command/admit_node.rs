@@ -32,10 +32,7 @@ pub enum AdmitRejection {
     /// Another node is already joining to replace this member. Contains the ID of that node.
     #[error("the member is already being replaced by node {0}; remove that node first")]
     BeingReplaced(NodeId),
-    #[error(
-        "a cluster can have at most {ACTIVE_MAX} members unless it has a replication factor; set \
-         one with `squorum cluster set --replication-factor 3`"
-    )]
+    #[error("a cluster without a replication factor can have at most {ACTIVE_MAX} members")]
     TooMany,
     #[error("a cluster can have at most {MEMBERS_MAX} members")]
     ClusterFull,
@@ -100,12 +97,13 @@ pub(super) fn check_member_limit(membership: &ClusterMembership) -> Result<(), A
         .members
         .iter()
         .filter(|member| member.state != MemberState::Leaving && member.replaces.is_none());
-    let members_max = membership.policy().members_max;
-    match counted.nth(members_max - 1) {
-        Some(_) if members_max == MEMBERS_MAX => Err(AdmitRejection::ClusterFull),
-        Some(_) => Err(AdmitRejection::TooMany),
-        None => Ok(()),
-    }
+    let (members_max, rejection) = match membership.placement.is_stored() {
+        true => (MEMBERS_MAX, AdmitRejection::ClusterFull),
+        false => (ACTIVE_MAX, AdmitRejection::TooMany),
+    };
+    counted
+        .nth(members_max - 1)
+        .map_or(Ok(()), |_| Err(rejection))
 }
 
 impl AdmitNode {

@@ -24,8 +24,8 @@ pub(super) fn set_stop_permit<V: View>(
 }
 
 /// Makes a leaving member join again, which restores it in the groups that it has already left. Does
-/// nothing if the member is not leaving. With a replication factor, the member does not necessarily
-/// get the same shards back.
+/// nothing if the member is not leaving. The member does not necessarily get
+/// the same shards back.
 pub(super) fn cancel_drain<V: View>(
     context: &mut Context<'_, V>,
     cluster: &Cluster,

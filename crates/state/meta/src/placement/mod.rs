@@ -1,8 +1,8 @@
 //! The placement, which records the nodes that store each Raft group.
 //!
-//! The metadata group stores a placement once the cluster has a replication factor. Until then, the
-//! placement is *derived* whenever the membership is read: every member holds every group, from its
-//! admission until its removal. Commands never see a derived placement. To them, it is empty.
+//! The metadata group of a serving cluster stores a placement. Releases up to 0.4.0 could run without
+//! one. Until such data has been converted at startup, its placement is *derived* whenever the
+//! membership is read: every member holds every group. To commands, a derived placement is empty.
 //!
 //! Invariants:
 //!
@@ -15,19 +15,17 @@
 //! 4. Groups are only added, and the initial voters of a group never change.
 
 mod codec;
-mod policy;
 
 use std::collections::BTreeSet;
 
 use squorum_types::{GroupId, NodeId, ShardId};
 
 pub(crate) use self::codec::{decode_nodes, encode_nodes};
-pub use self::policy::ClusterPolicy;
 
-/// Maximum number of active members in a cluster that has no replication factor.
+/// Maximum number of active members that old log entries admit while no placement is stored.
 pub const ACTIVE_MAX: usize = 5;
 
-/// Maximum number of members in a cluster that has a replication factor.
+/// Maximum number of members.
 pub const MEMBERS_MAX: usize = 50;
 
 /// Maximum number of shards that a cluster grows to.
@@ -50,6 +48,15 @@ pub struct InvalidReplicationFactor;
 impl ReplicationFactor {
     pub const fn get(self) -> usize {
         self as usize
+    }
+
+    /// Returns the default factor for a cluster of `count` members. Up to five members all store
+    /// every shard.
+    pub const fn default_for(count: usize) -> ReplicationFactor {
+        match count {
+            4 | 5 => ReplicationFactor::Five,
+            _ => ReplicationFactor::Three,
+        }
     }
 }
 
@@ -169,6 +176,11 @@ impl Placement {
         self.replication_factor.is_some()
     }
 
+    /// Returns the replication factor. A derived placement has at most five voters in a group.
+    pub fn factor(&self) -> ReplicationFactor {
+        self.replication_factor.unwrap_or(ReplicationFactor::Five)
+    }
+
     pub fn group(&self, group: GroupId) -> Option<&GroupPlacement> {
         self.groups.get(group.0 as usize)
     }
@@ -200,8 +212,8 @@ impl Placement {
         self.shard(shard).is_some_and(|it| it.is_open)
     }
 
-    /// Returns the groups that must be in a node's log before the node counts as started. If the
-    /// placement is stored, a node receives its shards later.
+    /// Returns the groups that must be in a node's log before the node counts as started. Data
+    /// without a stored placement has all groups. Otherwise, a node receives its shards later.
     pub fn initial_groups(&self) -> impl Iterator<Item = GroupId> + use<> {
         let count = if self.is_stored() {
             1

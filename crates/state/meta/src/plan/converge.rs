@@ -6,14 +6,50 @@
 //! 2. The voters change only if a majority of the new voters is alive.
 //! 3. A leader is never removed. It transfers its leadership first.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 use squorum_types::{GroupId, GroupMembership, NodeId};
 
-use super::membership::is_caught_up;
-use super::{MembershipChange, ObservedGroup};
 use crate::command::AdvanceMember;
 use crate::{ClusterMembership, GroupPlacement, Member, MemberState};
+
+/// Maximum number of entries by which a learner can lag when it is promoted to voter. Some lag must
+/// be allowed, because entries are always in flight.
+const LAG_ENTRIES_MAX: u64 = 1_000;
+
+/// The state of a Raft group, as observed by its leader.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ObservedGroup {
+    pub leader: NodeId,
+    /// The latest membership in the group's log.
+    pub membership: GroupMembership,
+    /// Whether `membership` has been committed.
+    pub is_committed: bool,
+    pub last_log_index: u64,
+    /// The index of the last entry that each follower or learner is known to have replicated.
+    pub matched_indexes: BTreeMap<NodeId, u64>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum MembershipChange {
+    AddLearners(BTreeSet<NodeId>),
+    RemoveLearners(BTreeSet<NodeId>),
+    /// Replaces the set of voters. Current voters that are not in the new set leave the group.
+    SetVoters(BTreeSet<NodeId>),
+}
+
+impl fmt::Display for MembershipChange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (what, nodes) = match self {
+            MembershipChange::AddLearners(nodes) => ("add learners", nodes),
+            MembershipChange::RemoveLearners(nodes) => ("remove learners", nodes),
+            MembershipChange::SetVoters(nodes) => ("set voters to", nodes),
+        };
+        f.write_str(what)?;
+        nodes.iter().try_for_each(|node| write!(f, " {node}"))
+    }
+}
 
 /// The next thing that the leader of a group should do.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,10 +72,6 @@ pub fn group_step(
     group: &ObservedGroup,
     ready: &BTreeSet<NodeId>,
 ) -> Option<Step> {
-    // A derived placement has no target that the groups could report having reached.
-    if !membership.placement.is_stored() {
-        return super::membership_change(membership, group, ready).map(Step::Change);
-    }
     let placed = membership
         .placement
         .group(id)
@@ -119,11 +151,17 @@ fn change_voters(
     (is_change && has_quorum).then_some(Step::Change(MembershipChange::SetVoters(wanted)))
 }
 
-/// Like [`next_step`](super::next_step), for a stored placement.
+fn is_caught_up(group: &ObservedGroup, node: NodeId) -> bool {
+    let matched = group.matched_indexes.get(&node);
+    matched.is_some_and(|matched| matched + LAG_ENTRIES_MAX >= group.last_log_index)
+}
+
+/// Returns the command that moves a member to its next state, if one is ready for it. `responding`
+/// contains the nodes that have learned of their admission.
 ///
 /// A member has joined once it replicates the metadata group, whose committed configuration is
 /// `meta`. The planner gives it shards afterwards. A member has left once no group needs it.
-pub fn next_placed_step(
+pub fn next_step(
     membership: &ClusterMembership,
     meta: &ObservedGroup,
     responding: &BTreeSet<NodeId>,

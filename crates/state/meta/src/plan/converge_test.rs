@@ -165,6 +165,14 @@ fn joint_configuration_ends_before_a_new_target_is_pursued() {
 }
 
 #[test]
+fn a_holder_that_an_earlier_release_promoted_is_removed_from_the_voters() {
+    let mut scene = Scene::moving_to(nodes([1, 2, 3]));
+    scene.placed().holders = nodes([1, 2, 3, 4]);
+    scene.group.membership.voters = nodes([1, 2, 3, 4]);
+    assert_eq!(scene.run(), [vote([1, 2, 3]), Step::Settle { version: 0 }]);
+}
+
+#[test]
 fn every_other_member_is_a_learner_of_the_metadata_group() {
     let scene = Scene::moving_to(nodes([1, 2, 3]));
     assert_eq!(scene.step(), None);

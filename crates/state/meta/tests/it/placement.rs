@@ -150,6 +150,22 @@ fn a_placement_needs_feature_level_10_and_a_stable_membership() {
 }
 
 #[test]
+fn from_level_18_a_leaving_member_is_a_holder_in_the_first_placement() {
+    let (mut fixture, node) = (Fixture::at(17), NodeId(5));
+    fixture.run(Command::RemoveNode(node));
+    let rejection = PlacementRejection::MembershipChanging(node);
+    assert_eq!(fixture.change(SET_FACTOR), Err(rejection));
+
+    fixture.run(Command::RaiseFeatureLevel(FeatureLevel::at(18)));
+    fixture.change(SET_FACTOR).unwrap();
+    let expected = GroupPlacement {
+        holders: nodes([1, 2, 3, 4, 5]),
+        ..GroupPlacement::on(nodes([1, 2, 3, 4]))
+    };
+    assert_eq!(fixture.group(GROUP), expected);
+}
+
+#[test]
 fn a_node_stays_a_holder_until_the_current_target_is_settled() {
     let mut fixture = Fixture::placed();
     fixture.change(move_to(GROUP, 0, nodes([1, 2, 3]))).unwrap();

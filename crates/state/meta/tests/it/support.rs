@@ -59,7 +59,12 @@ pub(crate) fn create(key: QueueKey, given: AttributeChanges, request_id: Request
     given.apply_to(&mut attributes);
     CreateQueue {
         key,
-        partition_count: plan::partition_count(&attributes, SHARD_COUNT, 3, 64),
+        partition_count: plan::partition_count(
+            &attributes,
+            squorum_meta::ReplicationFactor::Three,
+            3,
+            64,
+        ),
         attributes,
         given,
         request_id,

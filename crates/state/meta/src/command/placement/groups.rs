@@ -62,14 +62,8 @@ fn set_replication_factor(
         membership.placement.replication_factor = Some(factor);
         return Ok(());
     }
-    // While a member joins or leaves, we do not know which groups contain it.
-    let mut members = membership.members.iter();
-    if let Some(member) = members.find(|member| member.state != MemberState::Active) {
-        return Err(PlacementRejection::MembershipChanging(member.node));
-    }
-    let nodes = membership.active_set();
-    check_nodes(membership, &nodes)?;
-    membership.placement = Placement::everywhere(factor, &nodes, shard_count);
+    check_nodes(membership, &membership.active_set())?;
+    membership.placement = Placement::on_members(Some(factor), &membership.members, shard_count);
     Ok(())
 }
 

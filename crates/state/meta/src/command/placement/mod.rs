@@ -14,7 +14,7 @@ pub(super) use self::partitions::are_open;
 pub use self::recover::{RecoverShards, ShardRestart};
 use super::bootstrap::put_cluster;
 use crate::command::context::Context;
-use crate::{Cluster, MetaRejection, Outcome, ReplicationFactor};
+use crate::{Cluster, MemberState, MetaRejection, Outcome, ReplicationFactor};
 
 /// Maximum length of the name of a zone.
 pub const ZONE_BYTES_MAX: usize = 63;
@@ -70,7 +70,7 @@ pub struct SetPartitions {
 /// The reason that a [`PlacementChange`] had no effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PlacementRejection {
-    #[error("the cluster has no replication factor, so every node stores every shard")]
+    #[error("the cluster has not stored its replication factor yet")]
     NoReplicationFactor,
     #[error("node {0} is still joining or leaving the cluster; try again when it has finished")]
     MembershipChanging(NodeId),
@@ -100,6 +100,14 @@ impl PlacementChange {
         if let PlacementChange::SetPartitions(set) = self {
             let result = set.apply(context, cluster, &before)?;
             return Ok(result.map_or_else(Outcome::PlacementRejected, |()| Outcome::Done));
+        }
+        if matches!(self, PlacementChange::SetReplicationFactor(_))
+            && !before.placement.is_stored()
+            && !cluster.feature_level.has(Feature::FactorDuringChanges)
+            && let Some(member) = (before.members.iter()).find(|it| it.state != MemberState::Active)
+        {
+            let rejection = PlacementRejection::MembershipChanging(member.node);
+            return Ok(Outcome::PlacementRejected(rejection));
         }
         let mut membership = before.clone();
         let is_recovery = matches!(self, PlacementChange::Recover(_));

@@ -140,7 +140,7 @@ impl Layout {
             zones: Zones::new(zones.map(|(member, node)| (&*member.zone, node.is_usable()))),
             nodes,
             groups: Vec::with_capacity(placement.groups.len()),
-            replication_factor: placement.policy().replicas_max,
+            replication_factor: placement.factor().get(),
             replicas_per_node: observed.replicas_per_node,
             initial_shard_count: observed.initial_shard_count.max(1).into(),
             meta_leader: None,

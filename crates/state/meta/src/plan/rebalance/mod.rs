@@ -119,15 +119,12 @@ impl RebalancePlan {
     }
 }
 
-/// Returns the next steps. The plan is empty if the placement is derived.
+/// Returns the next steps.
 ///
 /// While rebalancing is paused, only repairs and drains are planned.
 /// Moves that cannot finish are still canceled.
 pub fn rebalance(membership: &ClusterMembership, observed: &Observations) -> RebalancePlan {
     let placement = &membership.placement;
-    if !placement.is_stored() {
-        return RebalancePlan::default();
-    }
     let mut layout = Layout::new(membership, placement, observed);
     let is_running = !placement.is_paused;
     layout.cancel_stalled_moves();

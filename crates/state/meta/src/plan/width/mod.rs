@@ -1,5 +1,5 @@
 //! Decides which shards store a queue, and over how many partitions a standard queue spreads its
-//! messages. This applies only to a cluster that has a replication factor.
+//! messages.
 
 mod demand;
 mod shards;
@@ -8,5 +8,5 @@ mod tests;
 mod tracker;
 
 pub use self::demand::{ClusterLoad, PartitionLoad, ShardLoad};
-pub use self::shards::{OpenShards, STANDARD_PARTITIONS};
+pub use self::shards::OpenShards;
 pub use self::tracker::{WidthChange, WidthReason, WidthTracker};

@@ -2,13 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use squorum_types::{DeduplicationScope, NodeId, QueueAttributes, ShardId};
+use squorum_types::{NodeId, ShardId};
 
-use crate::{GroupPlacement, PARTITIONS_MAX, Placement};
-
-/// Number of partitions of a new standard queue. Only the first is active. The others accept
-/// messages while the first is unavailable.
-pub const STANDARD_PARTITIONS: u16 = 3;
+use crate::{GroupPlacement, Placement};
 
 /// The shards that new partitions may be placed on.
 #[derive(Debug)]
@@ -34,26 +30,6 @@ impl<'a> OpenShards<'a> {
         });
         let order = BTreeMap::from_iter(ranked).into_values().collect();
         OpenShards { placement, order }
-    }
-
-    /// Returns the number of partitions for a new queue that clients use directly.
-    /// `unplaced_count` is the number that it would get without a replication factor.
-    pub fn partition_count(
-        &self,
-        attributes: &QueueAttributes,
-        node_count: u16,
-        unplaced_count: u16,
-    ) -> u16 {
-        let has_spare_nodes = usize::from(node_count) > self.placement.policy().replicas_max;
-        match attributes.fifo.as_ref().map(|it| it.deduplication_scope) {
-            None => STANDARD_PARTITIONS,
-            Some(DeduplicationScope::Queue) => 1,
-            // A FIFO queue can never be widened, so it starts with a partition for every node.
-            Some(DeduplicationScope::MessageGroup) if has_spare_nodes => {
-                node_count.max(unplaced_count).min(PARTITIONS_MAX)
-            }
-            Some(DeduplicationScope::MessageGroup) => unplaced_count,
-        }
     }
 
     /// Returns up to `count` shards to add to `used`, so that as few of them as possible share a

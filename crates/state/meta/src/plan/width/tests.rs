@@ -140,18 +140,9 @@ fn new_queues_avoid_closed_and_unsuitable_shards() {
 }
 
 #[test]
-fn a_high_throughput_fifo_queue_spans_the_cluster() {
+fn the_partitions_of_a_queue_have_different_leaders() {
     let (placement, _) = cluster(50);
-    let (open, mut fifo) = (
-        OpenShards::new(&placement, |_| true),
-        QueueAttributes::fifo(),
-    );
-    assert_eq!(open.partition_count(&fifo, 50, 1), 1);
-    fifo.fifo.as_mut().unwrap().deduplication_scope = DeduplicationScope::MessageGroup;
-    assert_eq!(
-        [3, 9, 50].map(|nodes| open.partition_count(&fifo, nodes, 2)),
-        [2, 9, 32]
-    );
+    let open = OpenShards::new(&placement, |_| true);
     assert_eq!(leaders(&placement, &open.choose(&[], 32, 5)).len(), 32);
 }
 

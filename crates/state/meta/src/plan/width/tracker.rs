@@ -178,7 +178,7 @@ fn widened(
     reason: WidthReason,
 ) -> Option<(Vec<ShardId>, u16)> {
     let node_count = load.observed.nodes.values().filter(|it| it.is_up).count();
-    if node_count <= load.placement.policy().replicas_max {
+    if node_count <= load.placement.factor().get() {
         return None;
     }
     let is_busy = reason == WidthReason::Busy;

@@ -157,7 +157,7 @@ impl Cluster {
         if target.len() == group.replicas.len() {
             assert_eq!(target.difference(&group.replicas).count(), 1);
         }
-        let factor = self.placement().policy().replicas_max;
+        let factor = self.placement().factor().get();
         let leaves_failed_zone = group
             .replicas
             .iter()

@@ -119,7 +119,7 @@ fn disturb(cluster: &mut Cluster, random: &mut Random, zone_set: &str) {
 
 fn check_result(cluster: &Cluster, has_data: bool) {
     let (placement, nodes) = (cluster.placement(), cluster.usable());
-    let factor = placement.policy().replicas_max;
+    let factor = placement.factor().get();
     assert_eq!(cluster.plan().blocked, []);
     for (id, group) in placement.iter() {
         let count = group.target.len();

@@ -1,22 +1,38 @@
+//! Raises the feature level of each Raft group after an upgrade. See
+//! [`FeatureLevel`](squorum_meta::FeatureLevel).
+//!
+//! An upgrade proceeds in two steps:
+//!
+//! 1. Each member uses gossip to report the level that its binary supports. The leader of the
+//!    metadata group raises that group's level after the cluster has been stable for an hour, or
+//!    when an operator requests it.
+//! 2. Each member reports when it has flushed the new level to disk. Once all members have done so,
+//!    the leader of each shard raises the shard's level.
+//!
+//! The second step protects against a member being restarted with an older binary. That binary
+//! would ignore unknown fields in shard entries, so its replicas would diverge. Once the new level
+//! is on the member's disk, this cannot happen, because a binary refuses to start if the stored
+//! metadata has a level that it does not support.
+
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
 use squorum_cluster::{ClusterPeers, ObservedMember, all_have_stored, stopped, straggler};
-use squorum_consensus::{ApplyOn, RaftTransport};
+use squorum_consensus::ApplyOn;
 use squorum_meta::{Command, FeatureLevel};
 use squorum_store::StateStore;
-use squorum_types::Feature;
+use squorum_types::{Entropy, FEATURE_LEVEL_MIN};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use super::shards::raise;
 use crate::proposals::MetaHandle;
 use crate::replicas::StorageFormats;
-use crate::shards::feature_levels;
-use crate::shards::{ShardHandle, Shards};
+use crate::shards::{ShardHandle, Shards, feature_levels};
 
 const INTERVAL: Duration = Duration::from_millis(250);
+/// The interval while a shard rejects commands because its level is too low.
+const URGENT_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The feature level is raised automatically once all members have been healthy on the new version
 /// for this long. Raising the level prevents a rollback, so the delay gives operators time to
@@ -30,42 +46,35 @@ pub(crate) struct LevelUpgrader {
     pub(crate) members: ClusterPeers,
     pub(crate) store: StateStore,
     pub(crate) formats: StorageFormats,
-    pub(crate) transport: Arc<RaftTransport>,
+    pub(crate) entropy: Arc<dyn Entropy>,
     /// The highest feature level that this binary supports.
     pub(crate) supported: u32,
     pub(crate) apply_on: ApplyOn,
 }
 
 impl LevelUpgrader {
-    /// Runs until shutdown.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let (mut stable_since, mut membership) = (None, self.members.membership.clone());
-        loop {
-            let round = async {
-                sleep(INTERVAL).await;
+        let rounds = async {
+            loop {
                 if self.round(&mut stable_since).await {
                     // Only a new replica can be below the highest level now.
                     membership.changed().await;
                 }
-            };
-            tokio::select! {
-                () = round => {}
-                () = stopped(&mut shutdown) => return,
+                let is_urgent = self.shards.unconverted().is_some();
+                sleep(if is_urgent { URGENT_INTERVAL } else { INTERVAL }).await;
             }
+        };
+        tokio::select! {
+            () = rounds => {}
+            () = stopped(&mut shutdown) => {}
         }
     }
 
     /// Raises any levels that are ready to be raised. Returns `true` if there is nothing left to
     /// do.
     async fn round(&self, stable_since: &mut Option<Instant>) -> bool {
-        let level = self.meta.level();
-        if Feature::Incarnations.is_enabled_at(level) {
-            self.members.peers.require_incarnations();
-        }
-        if Feature::TransferOrigin.is_enabled_at(level) {
-            self.transport.send_transfer_origins();
-        }
-        let stored = &self.meta.stored_level;
+        let (level, stored) = (self.meta.level(), &self.meta.stored_level);
         stored.store(level, &self.store, self.apply_on).await;
         self.formats.enable(stored.get());
         self.formats.mark_known();
@@ -79,19 +88,33 @@ impl LevelUpgrader {
             return stored.get() >= level;
         }
         let members = self.members.observed();
-        // A new shard need not wait for members that are down, because every member had stored the
-        // level of the placement before the placement was created.
-        let is_safe = all_have_stored(&members, level);
-        let led = lagging.iter().filter(|shard| shard.can_serve_locally());
-        let raises = led.filter_map(|shard| match is_safe {
-            true => Some(raise(shard, level)),
-            false => (!shard.is_open()).then(|| raise(shard, Feature::Placement.level())),
-        });
-        join_all(raises).await;
+        join_all(lagging.iter().map(|it| self.raise_shard(it, &members))).await;
         if level < self.supported {
             self.raise_meta(&members, stable_since).await;
         }
         false
+    }
+
+    /// Raises a shard that this node leads as far as is safe.
+    async fn raise_shard(&self, shard: &ShardHandle, members: &[ObservedMember]) {
+        let Some(replica) = shard.replica().filter(|it| it.group.can_serve_locally()) else {
+            return;
+        };
+        // A member that returns with release 0.1.0 would skip the entry and diverge. Later releases
+        // stop at it, so the required level does not have to wait for members that are down.
+        let may_meet_first_release = shard.is_open()
+            && replica.level().max(self.members.record.feature_level) == 1
+            && !all_have_stored(members, FEATURE_LEVEL_MIN);
+        let level = match self.meta.level() {
+            level if all_have_stored(members, level) => level,
+            _ if may_meet_first_release => return,
+            _ => shard.context.required_level,
+        };
+        if replica.level() < level
+            && let Err(error) = replica.proposer.raise_level(level, &*self.entropy).await
+        {
+            tracing::debug!(group = %shard.group_id(), %error, "could not raise the feature level of the shard; will retry");
+        }
     }
 
     async fn raise_meta(&self, members: &[ObservedMember], stable_since: &mut Option<Instant>) {
