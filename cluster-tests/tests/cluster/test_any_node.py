@@ -11,10 +11,10 @@ from botocore.exceptions import ClientError
 
 from squorum_tests.nodes.leaders import wait_for_leader
 from squorum_tests.nodes.load import load
+from squorum_tests.nodes.replicas import wait_until_equal
 from squorum_tests.size import size
-from squorum_tests.sqs import client
-from squorum_tests.sqs.bulk import in_parallel
-from squorum_tests.sqs.overflow import stored_by_leader
+from squorum_tests.sqs import client, overflow
+from squorum_tests.sqs.bulk import WORKERS, in_parallel
 from squorum_tests.sqs.queue import Queue, code_of, queue_on, refused
 from squorum_tests.sqs.raw_http import RawConnection, request_bytes
 from squorum_tests.sqs.topic import queue_at
@@ -26,6 +26,8 @@ PAIRS = list(itertools.permutations(range(3), 2))
 QUEUES = size(20, 300)
 BODY_BYTES_MAX = 1 << 20
 IN_FLIGHT_MAX = 120_000
+# A gateway's replica can be a few receives behind the leader, so the limit may be exceeded slightly.
+LAG_MAX = 50
 POLL_SECONDS = 20
 
 
@@ -283,23 +285,32 @@ def test_a_node_with_outdated_attributes_applies_the_new_ones(three):
     assert slow.counters()[0] == 1
 
 
+@pytest.mark.timeout(600)
 @pytest.mark.fact("limit.in-flight-standard")
 def test_the_in_flight_limit_covers_all_partitions(three, on):
-    """Each node sends to its own partition, so that none of them reaches the limit alone."""
     wait_for(three.is_balanced)
-    queue = queue_on(three.nodes[0], "limited", VisibilityTimeout="43200")
-    load("send", three.nodes, queue.name, messages=IN_FLIGHT_MAX + 3000, batch=10, size=64)
-    assert max(stored_by_leader(three.nodes, queue)) < IN_FLIGHT_MAX
-    receive = {"QueueUrl": queue.url, "MaxNumberOfMessages": 10, "WaitTimeSeconds": 1}
+    gateway = three.nodes[0]
+    queue = queue_on(gateway, "limited", VisibilityTimeout="43200")
+    load("send", gateway, queue.name, messages=IN_FLIGHT_MAX - 400, batch=10, size=64)
+    overflow.spread(three.nodes, gateway, queue)
+    # The limits of the single partitions would allow too many.
+    stored = overflow.stored_by_leader(three.nodes, queue)
+    assert sum(min(count, IN_FLIGHT_MAX) for count in stored) > IN_FLIGHT_MAX + LAG_MAX
+    three.wait_until_well()
 
-    def receive_until_limit(worker: int) -> None:
-        with RawConnection(three.nodes[worker % 3].port) as connection:
-            while connection.call("ReceiveMessage", receive).json.get("Messages"):
-                pass
+    def receive_most(_worker: int) -> None:
+        left = (IN_FLIGHT_MAX - 100) // WORKERS
+        with RawConnection(gateway.port) as connection:
+            while left:
+                request = {"QueueUrl": queue.url, "MaxNumberOfMessages": min(10, left)}
+                left -= len(connection.call("ReceiveMessage", request).json.get("Messages", []))
 
-    wait_for(lambda: in_parallel(receive_until_limit) or queue.counters()[1] >= IN_FLIGHT_MAX)
-    # Concurrent receives from several partitions may exceed the limit slightly.
-    assert queue.counters()[1] <= IN_FLIGHT_MAX + 2000
-    for index in range(3):
-        wait_for(lambda index=index: code_of(on(index, queue.name).receive) == "OverLimit")
+    in_parallel(receive_most)
+    for index, node in enumerate(three.nodes):
+        receive = on(index, queue.name).receive
+        wait_for(
+            lambda it=node, call=receive: wait_until_equal(it) and code_of(call) == "OverLimit"
+        )
+    assert IN_FLIGHT_MAX <= queue.counters()[1] <= IN_FLIGHT_MAX + LAG_MAX
+    assert queue.receive(wait=1) == []
     queue.delete_queue()
