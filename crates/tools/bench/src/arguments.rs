@@ -133,7 +133,7 @@ pub struct Arguments {
     pub consumers: Option<u64>,
 
     /// Maximum backlog in pipeline mode, counting messages that have been sent but not yet deleted
-    #[arg(long = "max-backlog", alias = "backlog-max")]
+    #[arg(long = "max-backlog")]
     #[arg(value_name = "MESSAGES", default_value_t = 5_000, value_parser = clap::value_parser!(u64).range(1..=MESSAGES_MAX))]
     #[arg(help_heading = LOAD)]
     pub backlog_max: u64,
@@ -164,7 +164,7 @@ pub struct Arguments {
 
     /// Wrap each message in an SNS envelope with this signature version (1 or 2), instead of using
     /// raw delivery
-    #[arg(long = "sns-signature-version", alias = "enveloped")]
+    #[arg(long = "sns-signature-version")]
     #[arg(value_name = "VERSION", requires = "fan_out", value_parser = clap::value_parser!(u8).range(1..=2))]
     #[arg(help_heading = TOPICS)]
     pub enveloped: Option<u8>,
@@ -179,7 +179,7 @@ pub struct Arguments {
     ///
     /// The default is the visibility timeout plus 5s, and up to four times as long while receives
     /// fail. When draining a queue of unknown size, the default is 3s.
-    #[arg(long = "idle-timeout", alias = "idle")]
+    #[arg(long = "idle-timeout")]
     #[arg(value_name = "DURATION", value_parser = parse_duration)]
     #[arg(help_heading = VERIFICATION)]
     pub idle: Option<Duration>,

@@ -9,8 +9,6 @@ use std::sync::LazyLock;
 const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 /// The pattern is as long as the largest SQS message, so it does not repeat within a body.
 const PATTERN_BYTES: usize = 1 << 20;
-/// Versions before 0.3.0 pad with this byte, and their messages can still be drained.
-const LEGACY_BYTE: u8 = b'x';
 
 /// One version verifies the messages of another, so the pattern must never change. It comes from a
 /// linear congruential generator with Knuth's MMIX multiplier.
@@ -35,7 +33,7 @@ pub(crate) fn append(target: &mut Vec<u8>, length: usize) {
 /// Returns `true` if `bytes` is unmodified padding.
 pub(crate) fn is_intact(bytes: &[u8]) -> bool {
     let mut chunks = bytes.chunks(PATTERN_BYTES);
-    chunks.all(|chunk| PATTERN.starts_with(chunk)) || bytes.iter().all(|&byte| byte == LEGACY_BYTE)
+    chunks.all(|chunk| PATTERN.starts_with(chunk))
 }
 
 #[cfg(test)]
@@ -60,11 +58,5 @@ mod tests {
         sequences.sort_unstable();
         sequences.dedup();
         assert_eq!(sequences.len(), PATTERN_BYTES - 7);
-    }
-
-    #[test]
-    fn padding_from_older_versions_is_accepted() {
-        assert!(is_intact(b"xxxx"));
-        assert!(!is_intact(b"xxxy"));
     }
 }
