@@ -20,10 +20,6 @@ pub enum AccessStep {
     /// `Deny` statement or trust policy, and requires the `prepare` step.
     Grant,
     /// Enables authentication. The `prepare` step must have been completed.
-    // We still send this step as `close`, because released versions do not accept the name
-    // `enable`.
-    #[serde(rename = "close", alias = "enable")]
-    #[schemars(rename = "enable")]
     Enable,
     /// Creates another root access key. If the account already has two, the older key is deleted.
     NewRootKey {
@@ -66,31 +62,22 @@ pub enum Authentication {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct AccessReport {
     /// The cluster's authentication mode.
-    #[serde(flatten, with = "authentication")]
-    #[schemars(!flatten, with = "Authentication")]
     pub authentication: Authentication,
     /// Requests that succeeded but would be denied with authentication enabled, most recent first.
-    #[serde(flatten, with = "crate::renamed::denials")]
-    #[schemars(!flatten, with = "Vec<DeniedRequest>")]
     pub denials: Vec<DeniedRequest>,
     /// Queue policy statements that grant access to everyone, including anonymous callers.
-    #[serde(flatten, with = "crate::renamed::public_policies")]
-    #[schemars(!flatten, with = "Vec<QueueStatement>")]
     pub public_policies: Vec<QueueStatement>,
     /// Queue policy statements that grant access to any caller that meets a condition, such as a
     /// source address.
     pub conditional_policies: Vec<QueueStatement>,
     /// Topic policy statements that grant access to every account in the cluster.
-    #[serde(default)]
     pub public_topic_policies: Vec<TopicStatement>,
     /// Subscriptions that cannot deliver messages while authentication is enabled. Their messages
     /// are dropped or sent to a dead-letter queue.
-    #[serde(default)]
     pub denied_subscriptions: Vec<DeniedSubscription>,
     /// Schedules whose runs or dead letters are denied while authentication is enabled. One schedule
     /// stands for all those with the same role and target. At most 1,000 schedules are examined,
     /// starting with one for each combination of a group, a role and a target.
-    #[serde(default)]
     pub denied_schedules: Vec<DeniedSchedule>,
     /// The event source mappings that stop while authentication is enabled, with the reason for each,
     /// keyed by UUID.
@@ -98,15 +85,12 @@ pub struct AccessReport {
     pub denied_mappings: BTreeMap<String, String>,
     /// The event source mappings and `lambda` subscriptions. They keep running after authentication
     /// is enabled, except for the `denied_mappings`.
-    #[serde(default)]
     pub triggers: Vec<Trigger>,
     /// The IDs of each account's root access keys, starting with the older one.
     #[serde(default)]
     pub root_key_ids: BTreeMap<String, Vec<String>>,
     /// The IDs of the members that did not respond. Requests that these members handled are not
     /// included in `denials`.
-    #[serde(flatten, with = "crate::renamed::unreachable_nodes")]
-    #[schemars(!flatten, with = "Vec<String>")]
     pub unreachable_nodes: Vec<String>,
 }
 
@@ -198,53 +182,6 @@ pub fn grant_topics(mut policy: Value, queue: &str, topics: &Value) -> Option<St
     let is_new = !statements.contains(&statement);
     policy["Statement"] = statements.into_iter().chain([statement]).collect();
     is_new.then(|| policy.to_string())
-}
-
-/// The adapter for the `authentication` field. Released versions call this field `access` and use
-/// different names for its values.
-pub(crate) mod authentication {
-    use serde::{Deserialize, Deserializer, Serialize, Serializer};
-
-    use super::Authentication;
-
-    #[derive(Serialize, Deserialize)]
-    #[serde(rename_all = "kebab-case")]
-    enum Access {
-        Open,
-        Prepared,
-        Closed,
-    }
-
-    #[derive(Serialize, Deserialize)]
-    struct Fields {
-        authentication: Option<Authentication>,
-        access: Access,
-    }
-
-    pub(crate) fn serialize<S: Serializer>(
-        value: &Authentication,
-        serializer: S,
-    ) -> Result<S::Ok, S::Error> {
-        let fields = Fields {
-            authentication: Some(*value),
-            access: match value {
-                Authentication::Disabled => Access::Open,
-                Authentication::Prepared => Access::Prepared,
-                Authentication::Enabled => Access::Closed,
-            },
-        };
-        fields.serialize(serializer)
-    }
-
-    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
-        deserializer: D,
-    ) -> Result<Authentication, D::Error> {
-        Ok(match Fields::deserialize(deserializer)?.access {
-            Access::Open => Authentication::Disabled,
-            Access::Prepared => Authentication::Prepared,
-            Access::Closed => Authentication::Enabled,
-        })
-    }
 }
 
 #[cfg(test)]

@@ -55,8 +55,8 @@ pub struct CapturedGroup {
 /// The response to the `end` step.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct BackupEnded {
-    /// Whether the cluster recorded the backup as its last successful one. This requires feature
-    /// level 8.
+    /// Whether the cluster recorded the backup as its last successful one. It does so if the request has
+    /// `taken_at_ms`.
     pub is_recorded: bool,
 }
 
@@ -71,7 +71,6 @@ pub struct ChunkList {
     /// increase shows how busy the cluster is.
     pub applied_entries: u64,
     /// Whether the chunks lack a message body that a new snapshot would not lack.
-    #[serde(default)]
     pub is_outdated: bool,
 }
 
@@ -89,6 +88,5 @@ pub struct ListedChunk {
     /// Number of messages among the rows.
     pub messages: u32,
     /// Number of messages whose bodies are damaged, and are missing from the chunk.
-    #[serde(default)]
     pub stubs: u32,
 }

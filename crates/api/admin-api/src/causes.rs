@@ -74,8 +74,8 @@ pub enum CauseKind {
     Error,
     /// The subscriber refused the notification, so it was not retried.
     Rejected,
-    /// No cause was recorded. The message was sent to this queue directly, or it arrived before the
-    /// cluster reached feature level 16.
+    /// No cause was recorded. The message was sent to this queue directly, or an earlier release
+    /// moved it there.
     Unknown,
 }
 

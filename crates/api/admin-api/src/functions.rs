@@ -27,7 +27,6 @@ pub struct FunctionDetails {
     /// problem.
     pub triggers: Vec<TriggerDetails>,
     /// The outcomes of the function's messages in the last minute.
-    #[serde(default)]
     pub last_minute: Outcomes,
 }
 
@@ -86,7 +85,6 @@ pub struct Delivery {
     /// Whether messages are being delivered.
     pub state: DeliveryState,
     /// Whether the queue of a mapping is paused. No calls are made then, whatever the state.
-    #[serde(default)]
     pub is_queue_paused: bool,
     /// The ID of the node that makes the calls, or would if the mapping were enabled. Null if there
     /// is none.

@@ -13,7 +13,6 @@ pub struct KeyReport {
     /// is disabled.
     pub master_key: Option<String>,
     /// The responding node's newest master key, if the cluster has not started using it yet.
-    #[serde(default)]
     pub pending_master_key: Option<String>,
     /// The time at which encryption at rest was enabled, in milliseconds since the Unix epoch.
     pub since_ms: Option<u64>,
@@ -26,18 +25,14 @@ pub struct KeyReport {
     /// them.
     pub secrets: Vec<SecretRecords>,
     /// The KMS keys that are needed to decrypt stored data.
-    #[serde(default)]
     pub kms_keys: Vec<KmsKey>,
     /// The result of the message scan. Null unless the request set `messages=true` and the cluster
     /// uses a KMS.
-    #[serde(default)]
     pub message_scan: Option<KmsMessageScan>,
     /// The cluster keys that are still valid. Empty if the node does not have the master key.
-    #[serde(default)]
     pub cluster_keys: Vec<ClusterKey>,
     /// Data that can be read from disk without the master key. Null if the node does not have the
     /// master key.
-    #[serde(default)]
     pub exposure: Option<KeyExposure>,
 }
 
@@ -157,8 +152,6 @@ pub struct MemberKeys {
     /// The master keys that the member has loaded.
     pub master_keys: Vec<String>,
     /// Whether the member has the master key that it needs to decrypt stored data.
-    #[serde(flatten, with = "crate::renamed::can_decrypt")]
-    #[schemars(!flatten, with = "bool")]
     pub can_decrypt: bool,
 }
 

@@ -20,14 +20,11 @@ pub mod problems;
 pub mod queues;
 pub mod rebalance;
 pub mod recovery;
-mod renamed;
 pub mod restore;
 pub mod schedules;
 pub mod scrub;
 pub mod session;
 pub mod status;
-#[cfg(test)]
-mod tests;
 pub mod topic_match;
 pub mod topics;
 mod upgrade;

@@ -11,9 +11,7 @@ pub struct QueueLocation {
     /// The ID of the account that owns the queue.
     pub account: String,
     /// The number of partitions that new messages are spread over. These are the first partitions.
-    /// Null if the cluster has no replication factor, or for a FIFO queue, which uses all of its
-    /// partitions.
-    #[serde(default)]
+    /// Null for a FIFO queue, which uses all of its partitions.
     pub active_partitions: Option<u16>,
     /// The queue's partitions.
     pub partitions: Vec<PartitionLocation>,

@@ -24,8 +24,6 @@ pub struct MessagesPage {
     /// empty. Null on the last page.
     pub next_token: Option<String>,
     /// The number of messages scanned, including those that did not match the state or the filters.
-    #[serde(flatten, with = "crate::renamed::scanned")]
-    #[schemars(!flatten, with = "usize")]
     pub scanned: usize,
     /// Messages that are damaged or could not be decrypted. The node cannot tell whether these messages match the
     /// filters. Omitted if empty.
@@ -40,9 +38,7 @@ pub struct UndecryptableMessage {
     pub message_id: Option<String>,
     /// The reason that the message cannot be read.
     pub reason: String,
-    /// The position by which the message can be selected for an action. Null if the node runs an
-    /// older version.
-    #[serde(default)]
+    /// The position by which the message can be selected for an action. Null if it is unknown.
     pub position: Option<String>,
 }
 
@@ -72,11 +68,10 @@ pub struct Message {
     pub visible_at: Option<u64>,
     /// The number of the partition that stores the message.
     pub partition: u16,
-    /// The state of the message. Omitted by older nodes.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub state: Option<MessageState>,
+    /// The state of the message.
+    pub state: MessageState,
     /// An opaque value that identifies the message in a request to delete, release or redrive it.
-    /// It never refers to any other message. Omitted by older nodes.
+    /// It never refers to any other message.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub position: Option<String>,
     /// The reason that the message became a dead letter. Omitted if none was recorded.

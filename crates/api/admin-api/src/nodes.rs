@@ -85,7 +85,7 @@ pub struct StopPrepared {
     pub node: String,
     /// Whether the member may stop.
     pub outcome: StopOutcome,
-    /// Whether this request granted a stop permit. That needs a majority and feature level 13.
+    /// Whether this request granted a stop permit. That needs a majority.
     pub has_permit: bool,
     /// The Raft group that the outcome is about, unless it is `safe` or `canceled`.
     pub group: Option<String>,

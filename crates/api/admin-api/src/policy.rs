@@ -9,8 +9,6 @@ use crate::access::Authentication;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Explanation {
     /// The result of evaluating the policies.
-    #[serde(flatten, with = "crate::renamed::decision")]
-    #[schemars(!flatten, with = "Decision")]
     pub decision: Decision,
     /// The caller's ARN, or `anonymous`.
     pub principal: String,
@@ -19,8 +17,6 @@ pub struct Explanation {
     /// The ARN of the resource.
     pub resource: String,
     /// The error message that the client would receive. Null if the request is allowed.
-    #[serde(flatten, with = "crate::renamed::denial_message")]
-    #[schemars(!flatten, with = "Option<String>")]
     pub denial_message: Option<String>,
     /// The statement that allowed or denied the request. Null if no statement applies. This can
     /// happen even for an allowed request, because an account's root user does not need an `Allow`
@@ -32,8 +28,6 @@ pub struct Explanation {
     /// Condition keys that were set in the simulated request but were not tested by any policy.
     pub unused_keys: Vec<String>,
     /// The cluster's authentication mode. Decisions are enforced only when it is `enabled`.
-    #[serde(flatten, with = "crate::access::authentication")]
-    #[schemars(!flatten, with = "Authentication")]
     pub authentication: Authentication,
 }
 

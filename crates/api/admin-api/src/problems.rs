@@ -32,14 +32,9 @@ pub struct ResourceProblem {
 /// A problem with its cause, its start time and the next step.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Diagnosis {
-    /// The kind of problem. No values are added to this field, so a newer kind is reported as the
-    /// closest of these.
+    /// The kind of problem. Later versions may add values.
     pub problem: Problem,
-    /// The exact kind of problem. This is the value of `problem`, or one of `paused`, `limited`,
-    /// `queue-full`, `expiry-risk`, `stalled-redrive`, `inactive-controls` and `dead-letter-loop`.
-    /// For a schedule group, it is `failing-schedules`, `waiting-schedules` or `lost-runs`. Later versions may add values.
-    /// Older nodes omit the field.
-    #[serde(default)]
+    /// The same value as `problem`.
     pub kind: String,
     /// A short name for the kind of problem, such as `poison message`.
     pub title: String,
@@ -82,12 +77,20 @@ pub enum ProblemSeverity {
 pub enum Problem {
     /// The redrive policy names a queue that does not exist.
     DeadLetterQueueMissing,
+    /// The queue's dead-letter queue leads back to the queue itself.
+    DeadLetterLoop,
     /// The dead-letter queue does not allow this queue as a source.
     DeadLetterQueueDenied,
     /// The function of an event source mapping keeps failing or cannot be called.
     FailingFunction,
     /// A subscription cannot deliver messages, or has recently dropped some.
     FailingSubscription,
+    /// The runs of a schedule group keep failing.
+    FailingSchedules,
+    /// No schedule in a group is running, because its runner is waiting.
+    WaitingSchedules,
+    /// A schedule group has recently dropped or skipped runs.
+    LostRuns,
     /// Messages in a FIFO group are waiting behind one that keeps failing or is overdue.
     BlockedGroup,
     /// A message has been received at least 10 times, and no dead-letter queue will take it.
@@ -96,15 +99,27 @@ pub enum Problem {
     HungConsumer,
     /// Messages have expired in the last hour, or are in the last fifth of their retention period.
     ExpiringMessages,
+    /// A pause or a retry delay lasts so long that messages will expire.
+    ExpiryRisk,
+    /// The queue is paused, or its messages are waiting for a paused mapping.
+    Paused,
+    /// The queue has reached its `max-messages`, so sends are throttled.
+    QueueFull,
+    /// A move task of the queue cannot make progress.
+    StalledRedrive,
     /// Messages have been waiting for at least a minute, no consumer has polled in that time, and
     /// no message is in flight.
     NoConsumer,
     /// Messages have been waiting for at least a minute even though consumers are active.
     Backlog,
+    /// Messages are waiting because of `max-rate` or `max-in-flight`.
+    Limited,
     /// Messages were moved to the dead-letter queue in the last hour.
     DeadLetters,
     /// The queue is a dead-letter queue and contains visible messages.
     HoldsDeadLetters,
+    /// The queue has control tags that have no effect.
+    InactiveControls,
 }
 
 impl Problem {
@@ -117,29 +132,35 @@ impl Problem {
     pub fn text(self) -> &'static str {
         match self {
             Problem::DeadLetterQueueMissing => "dead-letter queue missing",
+            Problem::DeadLetterLoop => "dead-letter loop",
             Problem::DeadLetterQueueDenied => "dead-letter queue denied",
             Problem::FailingFunction => "failing function",
             Problem::FailingSubscription => "failing subscription",
+            Problem::FailingSchedules => "failing schedules",
+            Problem::WaitingSchedules => "waiting schedules",
+            Problem::LostRuns => "lost runs",
             Problem::BlockedGroup => "blocked group",
             Problem::PoisonMessage => "poison message",
             Problem::HungConsumer => "hung consumer",
             Problem::ExpiringMessages => "expiring messages",
+            Problem::ExpiryRisk => "expiry risk",
+            Problem::Paused => "paused",
+            Problem::QueueFull => "queue full",
+            Problem::StalledRedrive => "stalled redrive",
             Problem::NoConsumer => "no consumer",
             Problem::Backlog => "backlog",
+            Problem::Limited => "limited",
             Problem::DeadLetters => "dead letters",
             Problem::HoldsDeadLetters => "holds dead letters",
+            Problem::InactiveControls => "inactive controls",
         }
     }
 
     pub fn severity(self) -> ProblemSeverity {
-        match self <= Problem::PoisonMessage || self == Problem::ExpiringMessages {
-            true => ProblemSeverity::Critical,
-            false => ProblemSeverity::Warning,
+        match self {
+            Problem::WaitingSchedules | Problem::HungConsumer => ProblemSeverity::Warning,
+            _ if self <= Problem::ExpiringMessages => ProblemSeverity::Critical,
+            _ => ProblemSeverity::Warning,
         }
-    }
-
-    /// Returns `true` if programs written for version 0.2 know this problem.
-    pub fn is_released(self) -> bool {
-        self >= Problem::NoConsumer
     }
 }

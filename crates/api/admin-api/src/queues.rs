@@ -24,19 +24,13 @@ pub struct QueueList {
     /// The total number of queues that match the filters, including any that are not listed.
     pub queue_count: usize,
     /// The number of matching queues that have a problem.
-    #[serde(flatten, with = "crate::renamed::problem_count")]
-    #[schemars(!flatten, with = "usize")]
     pub problem_count: usize,
     /// The IDs of the members that did not respond. Requests that these members handled are not
     /// included in the activity counts.
-    #[serde(flatten, with = "crate::renamed::unreachable_nodes")]
-    #[schemars(!flatten, with = "Vec<String>")]
     pub unreachable_nodes: Vec<String>,
     /// The shards of which no replica responded. Their messages are missing from the counts.
-    #[serde(default)]
     pub uncounted_shards: Vec<u16>,
     /// The sums over all matching queues.
-    #[serde(default)]
     pub totals: QueueTotals,
     /// The reason that the node cannot confirm this response, which may then be out of date.
     /// Omitted if the response is current.
@@ -72,12 +66,7 @@ pub struct QueueSummary {
     pub region: String,
     /// The queue's most serious problem. Null if none is known.
     pub problem: Option<Problem>,
-    /// The most serious of the problems that version 0.2 knows. That version sends only this field,
-    /// and its programs fail on any other value.
-    #[schemars(skip)]
-    pub trouble: Option<Problem>,
     /// All problems of the queue, most serious first.
-    #[serde(default)]
     pub problems: Vec<Diagnosis>,
     /// The number of messages that are available to be received.
     pub visible: u64,
@@ -102,8 +91,6 @@ pub struct QueueSummary {
     /// The name of the queue's dead-letter queue. Null if the queue has no redrive policy.
     pub dead_letter_queue: Option<String>,
     /// Whether another queue or a subscription uses this queue as its dead-letter queue.
-    #[serde(flatten, with = "crate::renamed::is_dead_letter_queue")]
-    #[schemars(!flatten, with = "bool")]
     pub is_dead_letter_queue: bool,
     /// The delivery controls that are in effect, such as `"max-rate": "14/s"`. Each key is the name
     /// of a tag without the prefix `squorum:control:`. A pause that has ended is not listed. Omitted
@@ -129,11 +116,6 @@ impl QueueSummary {
             region: region.to_owned(),
             ..QueueSummary::default()
         }
-    }
-
-    /// Fills in `problem` if the summary came from a node that runs version 0.2.
-    pub fn upgrade(&mut self) {
-        self.problem = self.problem.or(self.trouble);
     }
 
     /// Returns `true` if the queue contains a message in any state.
@@ -205,7 +187,6 @@ pub struct QueueLinks {
     /// The ARNs of up to 1,000 queues that use this queue as their dead-letter queue.
     pub dead_letter_sources: Vec<String>,
     /// Up to 1,000 subscriptions that use this queue as their dead-letter queue.
-    #[serde(default)]
     pub dead_letter_subscriptions: Vec<QueueSubscription>,
     /// Up to 1,000 subscriptions that deliver to the queue.
     pub subscriptions: Vec<QueueSubscription>,
@@ -227,7 +208,6 @@ pub struct QueueSubscription {
 pub enum Order {
     /// Most serious problem first
     #[default]
-    #[value(alias = "trouble")]
     Problem,
     /// Oldest message first
     Age,
@@ -240,11 +220,10 @@ pub enum Order {
 }
 
 impl Order {
-    /// Returns the value to send in the `order` query parameter. We use the old name for a renamed
-    /// value, so that nodes of every version accept it.
+    /// Returns the value to send in the `order` query parameter.
     pub fn parameter(self) -> &'static str {
         match self {
-            Order::Problem => "trouble",
+            Order::Problem => "problem",
             Order::Age => "age",
             Order::Size => "size",
             Order::Traffic => "traffic",

@@ -34,8 +34,8 @@ pub enum RebalanceStep {
 /// The state of rebalancing, and the moves that remain.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RebalanceStatus {
-    /// The number of nodes that store each shard. Null if every node stores every shard.
-    pub replication_factor: Option<u32>,
+    /// The number of nodes that should store each shard.
+    pub replication_factor: u32,
     /// Whether an operator has paused rebalancing.
     pub is_paused: bool,
     /// Whether no move, new shard or change of a preferred leader is in progress, planned or

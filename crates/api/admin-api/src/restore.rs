@@ -63,7 +63,7 @@ pub struct BackupDescription {
     /// Number of shards that the original cluster was bootstrapped with.
     pub shards: u16,
     /// Number of shards that the original cluster added later. If this field is present, the
-    /// cluster gets a replication factor and at least as many shards.
+    /// cluster gets at least as many shards.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub added_shards: Option<u16>,
     /// The total size of the chunks.

@@ -25,15 +25,12 @@ pub struct TopicSummary {
     /// The number of subscriptions.
     pub subscriptions: usize,
     /// The number of subscriptions whose messages cannot be delivered.
-    #[serde(flatten, with = "crate::renamed::failing_subscriptions")]
-    #[schemars(!flatten, with = "usize")]
     pub failing_subscriptions: usize,
     /// The number of notifications that the subscriptions have recently dropped. Omitted if there
     /// are none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dropped: Option<u64>,
     /// The outcomes of the topic's messages in the last minute.
-    #[serde(default)]
     pub last_minute: Outcomes,
 }
 
@@ -48,7 +45,6 @@ pub struct TopicDetails {
     /// The topic's subscriptions, sorted by endpoint.
     pub subscriptions: Vec<SubscriptionDetails>,
     /// The outcomes of the topic's messages in the last minute.
-    #[serde(default)]
     pub last_minute: Outcomes,
 }
 
@@ -58,12 +54,10 @@ pub struct SubscriptionDetails {
     /// The ARN of the subscription.
     pub arn: String,
     /// The protocol: `sqs`, `http`, `https` or `lambda`.
-    #[serde(default)]
     pub protocol: String,
     /// The ARN of the subscribed queue or function, or the URL. Secrets are shown as `****`.
-    #[serde(default)]
     pub endpoint: String,
-    /// The same value as `endpoint`. Older versions send only this field.
+    /// The same value as `endpoint`.
     pub queue: String,
     /// The ARN of the subscription's dead-letter queue, if it has one.
     pub dead_letter_queue: Option<String>,
@@ -76,8 +70,6 @@ pub struct SubscriptionDetails {
     /// subscription has no filter policy.
     pub filter_scope: Option<String>,
     /// The reason that messages cannot be delivered. Null if delivery works.
-    #[serde(flatten, with = "crate::renamed::problem")]
-    #[schemars(!flatten, with = "Option<SubscriptionProblem>")]
     pub problem: Option<SubscriptionProblem>,
     /// The cause, the start time and the next step if the subscription is failing or has recently
     /// dropped notifications. Otherwise null.

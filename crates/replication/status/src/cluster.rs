@@ -18,23 +18,17 @@ pub struct ClusterStatus {
     pub version: String,
     /// The lowest feature level among the metadata group and all shards. It increases when an
     /// upgrade is finished.
-    #[serde(default)]
     pub feature_level: Option<u32>,
     /// The longest round trip between members for which the cluster was bootstrapped. Null while the
     /// node is starting.
-    #[serde(default)]
     pub max_round_trip_ms: Option<u32>,
     /// The overall health of the cluster.
-    #[serde(flatten, with = "health")]
-    #[schemars(!flatten, with = "ClusterHealth")]
     pub health: ClusterHealth,
-    /// A summary of the placement. Null if the cluster has no replication factor.
-    #[serde(default)]
+    /// A summary of the placement. Null while the node is starting.
     pub placement: Option<PlacementStatus>,
     /// The members, sorted by ID.
     pub nodes: Vec<NodeStatus>,
     /// The nodes that are waiting to join, sorted by ID.
-    #[serde(default)]
     pub waiting: Vec<WaitingNode>,
     /// The metadata group, followed by the shards.
     pub groups: Vec<GroupStatus>,
@@ -76,35 +70,25 @@ pub struct NodeStatus {
     /// The node ID.
     pub id: String,
     /// The name of the node, if it is known.
-    #[serde(default)]
     pub name: Option<String>,
     /// The zone of the node, if it has one.
-    #[serde(default)]
     pub zone: Option<String>,
     /// The address at which other nodes connect to the node.
     pub address: String,
     /// Whether the node responds.
     pub state: NodeState,
-    /// The stage of the node's membership. Without a replication factor, an active member votes in
-    /// every Raft group.
-    #[serde(default)]
+    /// The stage of the node's membership.
     pub membership: MembershipStatus,
     /// The ID of the member that the node is replacing, if any.
-    #[serde(default)]
     pub replaces: Option<String>,
     /// The number of milliseconds since the last contact with the node. Null if there has been no
     /// contact since the responding node started.
-    #[serde(flatten, with = "crate::renamed::last_seen_ms")]
-    #[schemars(!flatten, with = "Option<u64>")]
     pub last_seen_ms: Option<u64>,
     /// The version that the node is running.
     pub version: Option<String>,
     /// The number of Raft groups that the node leads.
-    #[serde(flatten, with = "crate::renamed::leader_count")]
-    #[schemars(!flatten, with = "u32")]
     pub leader_count: u32,
     /// The number of shards that the node stores or is receiving.
-    #[serde(default)]
     pub replica_count: u32,
     /// The free space on the node's data disk.
     pub disk_free_bytes: Option<u64>,
@@ -113,23 +97,16 @@ pub struct NodeStatus {
     /// The difference between the member's clock and the responding node's clock. Positive if the
     /// member's clock is ahead.
     pub clock_offset_ms: Option<i64>,
-    /// Whether the node may lead Raft groups. Null if the node is unreachable, has just started, or
-    /// the cluster is below feature level 13.
-    #[serde(default)]
+    /// Whether the node may lead Raft groups. Null if the node is unreachable or has just started.
     pub standing: Option<Standing>,
     /// The time that the node waits for a majority, for its disk and for a CPU, averaged over two
     /// seconds. Null whenever `standing` is.
-    #[serde(default)]
     pub cost_ms: Option<u32>,
     /// The IDs of the running members that the node cannot reach.
-    #[serde(default)]
     pub cut_members: Vec<String>,
     /// Whether the node holds a stop permit from `squorum node prepare-stop`.
-    #[serde(default)]
     pub has_stop_permit: bool,
-    /// The state of the node's scrubber. Null if the node has not reported it, or if the cluster is
-    /// below feature level 14.
-    #[serde(default)]
+    /// The state of the node's scrubber. Null if the node has not reported it.
     pub scrub: Option<ScrubStatus>,
 }
 
@@ -165,10 +142,9 @@ pub enum NodeState {
 }
 
 /// The current stage in a member's life cycle.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum MembershipStatus {
-    #[default]
     Active,
     Joining,
     Leaving,
@@ -180,7 +156,6 @@ pub struct WaitingNode {
     /// The node ID, which you can pass to `POST /nodes`.
     pub id: String,
     /// The name of the node. Null if it has none.
-    #[serde(default)]
     pub name: Option<String>,
     /// The address at which other nodes connect to the node.
     pub address: String,
@@ -193,17 +168,14 @@ pub struct GroupStatus {
     /// The node ID of the leader. Null if the group has no leader or is stalled.
     pub leader: Option<String>,
     /// Whether the group has a leader that makes no progress.
-    #[serde(default)]
     pub is_stalled: bool,
     /// The current Raft term.
     pub term: u64,
     /// The group's replicas. Every member has a replica of the metadata group.
     pub replicas: Vec<ReplicaStatus>,
-    /// Whether enough replicas are running. Null if the cluster has no replication factor.
-    #[serde(default)]
+    /// Whether enough replicas are running.
     pub condition: Option<GroupCondition>,
     /// The IDs of the voters after the current move. Null if the group is not moving.
-    #[serde(default)]
     pub moving_to: Option<Vec<String>>,
 }
 
@@ -225,18 +197,13 @@ pub struct ReplicaStatus {
     /// The ID of the node that hosts the replica.
     pub node: String,
     /// Whether the replica is a voter, according to the group's leader.
-    #[serde(flatten, with = "crate::renamed::is_voter")]
-    #[schemars(!flatten, with = "bool")]
     pub is_voter: bool,
     /// The index of the last entry that the replica has reported as applied.
-    #[serde(flatten, with = "crate::renamed::applied_index")]
-    #[schemars(!flatten, with = "Option<u64>")]
     pub applied_index: Option<u64>,
     /// The number of entries between `applied_index` and the end of the group's log.
     pub lag_entries: Option<u64>,
     /// Whether the replica has applied everything that any replica had applied two seconds earlier.
     /// Null if its node is unreachable.
-    #[serde(default)]
     pub is_current: Option<bool>,
     /// A digest of the replica's state at `digest_index`, as 16 hexadecimal digits.
     pub digest: Option<String>,
@@ -288,56 +255,5 @@ impl ClusterStatus {
             );
             std::cmp::Reverse((finding.severity, is_loss))
         });
-    }
-}
-
-/// Serializes the overall health to the JSON field `health`, and also to the legacy field
-/// `verdict`, which uses different values.
-mod health {
-    use serde::de::Error;
-    use serde::{Deserialize, Deserializer, Serialize, Serializer};
-
-    use super::ClusterHealth;
-
-    #[derive(Serialize, Deserialize)]
-    struct Fields {
-        health: Option<ClusterHealth>,
-        #[serde(rename = "verdict")]
-        legacy: Option<LegacyHealth>,
-    }
-
-    #[derive(Serialize, Deserialize)]
-    #[serde(rename_all = "kebab-case")]
-    enum LegacyHealth {
-        #[serde(rename = "well")]
-        Healthy,
-        Degraded,
-        NoQuorum,
-    }
-
-    pub(super) fn serialize<S: Serializer>(
-        health: &ClusterHealth,
-        serializer: S,
-    ) -> Result<S::Ok, S::Error> {
-        let legacy = match health {
-            ClusterHealth::Healthy => LegacyHealth::Healthy,
-            ClusterHealth::Degraded => LegacyHealth::Degraded,
-            ClusterHealth::NoQuorum => LegacyHealth::NoQuorum,
-        };
-        let (health, legacy) = (Some(*health), Some(legacy));
-        Fields { health, legacy }.serialize(serializer)
-    }
-
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
-        deserializer: D,
-    ) -> Result<ClusterHealth, D::Error> {
-        let fields = Fields::deserialize(deserializer)?;
-        let legacy = fields.legacy.map(|legacy| match legacy {
-            LegacyHealth::Healthy => ClusterHealth::Healthy,
-            LegacyHealth::Degraded => ClusterHealth::Degraded,
-            LegacyHealth::NoQuorum => ClusterHealth::NoQuorum,
-        });
-        let health = fields.health.or(legacy);
-        health.ok_or_else(|| D::Error::missing_field("health"))
     }
 }

@@ -105,8 +105,7 @@ finding_kinds! {
         severities: [Critical],
         meaning: "The node that you queried cannot reach a majority of the members, so it cannot \
             serve requests. Either too many members are down, or a network problem has cut \
-            this node off from them. In a cluster with a replication factor, only the voters of the \
-            metadata group count.",
+            this node off from them. Only the voters of the metadata group count.",
         action: "Restart the unreachable members with their existing data directories, or restore \
             network connectivity. Do not empty any data directory, because it may hold the \
             only copy of an acknowledged message. If the other members are still serving \
@@ -174,9 +173,9 @@ finding_kinds! {
     ShardUnavailable {
         code: "shard-unavailable",
         severities: [Critical],
-        meaning: "In a cluster with a replication factor, half or more of the replicas of some \
-            shards are not running. Only the partitions on those shards are affected. Standard \
-            queues still accept sends on their other partitions.",
+        meaning: "Half or more of the replicas of some shards are not running. Only the partitions \
+            on those shards are affected. Standard queues still accept sends on their other \
+            partitions.",
         action: "Start the nodes that the finding names, with their existing data directories. If \
             their disks are permanently lost, run `squorum shard recover`.",
         page: ("Disaster recovery", "operate/disaster-recovery.md"),
@@ -213,9 +212,9 @@ finding_kinds! {
     TooFewMembers {
         code: "too-few-members",
         severities: [Info],
-        meaning: "The cluster has fewer members than its replication factor, so each shard has \
-            fewer replicas than configured.",
-        action: "Add nodes. Each new member receives a replica of every shard.",
+        meaning: "The cluster has two members, so each shard has only two replicas. Neither member \
+            can serve requests without the other.",
+        action: "Add a third node. It receives a replica of every shard.",
         page: ("Managing nodes", "operate/nodes.md"),
     }
     ReplicasMoving {
@@ -356,10 +355,9 @@ finding_kinds! {
     NodeJoining {
         code: "node-joining",
         severities: [Info],
-        meaning: "An additional member or a replacement is copying the cluster's data. It becomes \
-            a voter in each Raft group when it has caught up with that group. In a cluster with a \
-            replication factor, an additional member joins first and receives its shards \
-            afterwards.",
+        meaning: "An additional member or a replacement is copying the cluster's data. An additional \
+            member joins first and receives its shards afterwards. A replacement has joined when \
+            the shards of the lost member have been rebuilt.",
         action: "No action is needed, provided that a majority of the members is running.",
         page: ("Managing nodes", "operate/nodes.md"),
     }
@@ -571,11 +569,9 @@ finding_kinds! {
         severities: [Info, Warning],
         meaning: "At least one member is configured for encryption at rest, but new messages are \
             still stored in plaintext. This is only informational if some members have no master \
-            key yet, or if an upgrade has not been finished. It is a warning if every member has \
-            a master key, but not the same one.",
+            key yet. It is a warning if every member has a master key, but not the same one.",
         action: "Start every member with the same `--master-key-file` or with a working \
-            `--kms-endpoint`. If an upgrade is in progress, finish it. To see which keys each \
-            node has, run `squorum keys`.",
+            `--kms-endpoint`. To see which keys each node has, run `squorum keys`.",
         page: ("Encryption at rest", "secure/encryption-at-rest.md"),
     }
     MasterKeyMissing {
@@ -623,15 +619,6 @@ finding_kinds! {
         action: "Run `squorum apply FILE --dry-run` to see the differences. Then apply the file or \
             update it.",
         page: ("Declaring resources", "develop/resources.md"),
-    }
-    ResourcesWaiting {
-        code: "resources-waiting",
-        severities: [Info],
-        meaning: "A resource in this node's `--resources` file needs a higher feature level than the \
-            cluster has.",
-        action: "Upgrade all nodes and run `squorum upgrade finish`. The node then creates the \
-            resource.",
-        page: ("Upgrades", "operate/upgrades.md"),
     }
     ResourcesFailed {
         code: "resources-failed",

@@ -11,7 +11,6 @@ mod finding;
 mod kind;
 #[cfg(test)]
 mod reference;
-mod renamed;
 mod scrub;
 
 pub use self::cluster::{

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use squorum_admin_api::problems::{Diagnosis, ProblemSeverity};
+use squorum_admin_api::problems::Diagnosis;
 use squorum_functions::FunctionArn;
 use squorum_types::controls::{Control, UNTIL_RESUMED};
 
@@ -20,7 +20,7 @@ impl Subject<'_> {
             cause += &format!(" {}", self.backlog());
         }
         let next_step = "Resume the queue when its consumers are ready.";
-        self.warning("paused", cause, next_step, self.resume())
+        self.diagnosis(cause, next_step, self.resume())
     }
 
     pub(super) fn mapping_paused(&self, function: &str) -> Diagnosis {
@@ -32,7 +32,7 @@ impl Subject<'_> {
         );
         let command = format!("function resume {name} --queue {}", self.name);
         let next_step = "Resume the mapping when the function is ready.";
-        self.warning("paused", cause, next_step, Some(command))
+        self.diagnosis(cause, next_step, Some(command))
     }
 
     pub(super) fn pause_outlasts_retention(&self) -> Diagnosis {
@@ -42,7 +42,7 @@ impl Subject<'_> {
             duration(self.retention().saturating_sub(age))
         );
         let next_step = "Resume the queue before then, or increase MessageRetentionPeriod.";
-        self.warning("expiry risk", cause, next_step, self.resume())
+        self.diagnosis(cause, next_step, self.resume())
     }
 
     pub(super) fn full(&self) -> Diagnosis {
@@ -54,7 +54,7 @@ impl Subject<'_> {
         );
         let next_step =
             "Let the consumers catch up, or raise max-messages with `squorum queue set`.";
-        self.warning("queue full", cause, next_step, None)
+        self.diagnosis(cause, next_step, None)
     }
 
     pub(super) fn limited(&self) -> Diagnosis {
@@ -69,7 +69,7 @@ impl Subject<'_> {
         let mut next_step =
             "If the backlog is not intended, raise the limit with `squorum queue set`.".to_owned();
         next_step.extend(controls.limits.rate.map(|_| format!(" {POLL_ADVICE}")));
-        self.warning("limited", cause, &next_step, None)
+        self.diagnosis(cause, &next_step, None)
     }
 
     pub(super) fn retries_outlast_retention(&self, total: Duration) -> Diagnosis {
@@ -81,7 +81,7 @@ impl Subject<'_> {
         );
         let next_step = "Shorten the retry delay, lower maxReceiveCount, or increase \
             MessageRetentionPeriod on the queue and its dead-letter queue.";
-        self.warning("expiry risk", cause, next_step, None)
+        self.diagnosis(cause, next_step, None)
     }
 
     pub(super) fn inactive_controls(&self) -> Diagnosis {
@@ -90,22 +90,7 @@ impl Subject<'_> {
             self.queue.inactive_tags.join(", ")
         );
         let next_step = "Set a tag again to activate its control, or remove it.";
-        self.warning("inactive controls", cause, next_step, None)
-    }
-
-    pub(super) fn warning(
-        &self,
-        title: &str,
-        cause: String,
-        next_step: &str,
-        arguments: Option<String>,
-    ) -> Diagnosis {
-        Diagnosis {
-            kind: title.replace(' ', "-"),
-            title: title.to_owned(),
-            severity: ProblemSeverity::Warning,
-            ..self.diagnosis(cause, next_step, arguments)
-        }
+        self.diagnosis(cause, next_step, None)
     }
 
     fn resume(&self) -> Option<String> {

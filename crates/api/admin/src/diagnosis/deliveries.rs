@@ -59,8 +59,6 @@ pub(crate) fn of_drops(drops: &DropReport, current: Option<Diagnosis>) -> Diagno
     diagnosis
 }
 
-/// The kind remains `FailingSubscription`, because released clients reject kinds that they do not
-/// know.
 fn of_dropped_notifications(drops: &DropReport) -> Diagnosis {
     let verb = if drops.count == 1 { "was" } else { "were" };
     let cause = format!(

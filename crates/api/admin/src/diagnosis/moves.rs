@@ -48,6 +48,6 @@ impl Subject<'_> {
             ),
         };
         let cause = format!("The move task of this queue is waiting, because {reason}.");
-        self.warning("stalled redrive", cause, next_step, Some(command))
+        self.diagnosis(cause, next_step, Some(command))
     }
 }

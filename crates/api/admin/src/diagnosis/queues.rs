@@ -16,27 +16,24 @@ pub(super) const POLL_ADVICE: &str = "If consumers sleep after an empty receive,
     (ReceiveMessageWaitTimeSeconds) instead, or add burst=N to max-rate.";
 const REDRIVE_ADVICE: &str = "Fix the causes that `squorum queue causes` lists for this queue. Then redrive the dead letters.";
 
-/// Returns the closest kind that released clients know. An expiry risk is reported as expiring
-/// messages, and a stalled redrive and the other problems of delivery controls as a backlog.
 pub(crate) fn kind_of(problem: &Problem) -> Kind {
     match problem {
-        Problem::DeadLetterQueueMissing | Problem::DeadLetterLoop => Kind::DeadLetterQueueMissing,
+        Problem::DeadLetterQueueMissing => Kind::DeadLetterQueueMissing,
+        Problem::DeadLetterLoop => Kind::DeadLetterLoop,
         Problem::DeadLetterQueueDenied => Kind::DeadLetterQueueDenied,
         Problem::FailingFunction(_) => Kind::FailingFunction,
         Problem::BlockedGroup(_) => Kind::BlockedGroup,
         Problem::PoisonMessage(_) => Kind::PoisonMessage,
         Problem::HungConsumer(_) => Kind::HungConsumer,
-        Problem::Expiring { .. }
-        | Problem::PauseOutlastsRetention
-        | Problem::RetriesOutlastRetention(_) => Kind::ExpiringMessages,
+        Problem::Expiring { .. } => Kind::ExpiringMessages,
+        Problem::PauseOutlastsRetention | Problem::RetriesOutlastRetention(_) => Kind::ExpiryRisk,
+        Problem::Paused | Problem::MappingPaused(_) => Kind::Paused,
+        Problem::Full => Kind::QueueFull,
+        Problem::StalledMove(_) => Kind::StalledRedrive,
         Problem::NoConsumer => Kind::NoConsumer,
-        Problem::Backlog
-        | Problem::Paused
-        | Problem::MappingPaused(_)
-        | Problem::Full
-        | Problem::StalledMove(_)
-        | Problem::Limited
-        | Problem::InactiveControls => Kind::Backlog,
+        Problem::Backlog => Kind::Backlog,
+        Problem::Limited => Kind::Limited,
+        Problem::InactiveControls => Kind::InactiveControls,
         Problem::DeadLetters { .. } => Kind::DeadLetters,
         Problem::HoldsDeadLetters => Kind::HoldsDeadLetters,
     }
@@ -45,12 +42,8 @@ pub(crate) fn kind_of(problem: &Problem) -> Kind {
 /// Returns a key that sorts the most serious problems first.
 pub(crate) fn rank_of(problem: &Problem) -> (Kind, u8) {
     match problem {
-        Problem::PauseOutlastsRetention => (Kind::ExpiringMessages, 1),
-        Problem::Paused | Problem::MappingPaused(_) => (Kind::ExpiringMessages, 2),
-        Problem::Full => (Kind::ExpiringMessages, 3),
-        Problem::StalledMove(_) => (Kind::ExpiringMessages, 4),
+        // This risk comes from the settings alone, so no message is affected yet.
         Problem::RetriesOutlastRetention(_) => (Kind::HoldsDeadLetters, 1),
-        Problem::InactiveControls => (Kind::HoldsDeadLetters, 2),
         problem => (kind_of(problem), 0),
     }
 }
@@ -162,11 +155,7 @@ impl Subject<'_> {
             "{path} A message that has reached maxReceiveCount may never be delivered again."
         );
         let next_step = "Choose another dead-letter queue, or remove the redrive policy.";
-        Diagnosis {
-            kind: "dead-letter-loop".to_owned(),
-            title: "dead-letter loop".to_owned(),
-            ..self.diagnosis(cause, next_step, None)
-        }
+        self.diagnosis(cause, next_step, None)
     }
 
     fn blocked_group(&self, message: &StuckMessage) -> Diagnosis {
@@ -348,4 +337,30 @@ fn name_of(message: &StuckMessage) -> String {
     message
         .id
         .map_or("a corrupt message".to_owned(), |id| format!("message {id}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_problem_is_reported_as_its_own_kind() {
+        let retries = Problem::RetriesOutlastRetention(Duration::ZERO);
+        for (problem, kind, severity) in [
+            (Problem::DeadLetterLoop, "dead-letter-loop", "critical"),
+            (Problem::PauseOutlastsRetention, "expiry-risk", "warning"),
+            (retries, "expiry-risk", "warning"),
+            (Problem::Paused, "paused", "warning"),
+            (Problem::Full, "queue-full", "warning"),
+            (Problem::Backlog, "backlog", "warning"),
+            (Problem::Limited, "limited", "warning"),
+            (Problem::InactiveControls, "inactive-controls", "warning"),
+        ] {
+            let found = json!(new(kind_of(&problem), Timestamp(0), String::new(), ""));
+            let fields = ["problem", "kind", "severity"].map(|name| &found[name]);
+            assert_eq!(fields, [kind, kind, severity]);
+        }
+    }
 }

@@ -1,14 +1,12 @@
 //! Explains the problems of schedule groups.
 
-use squorum_admin_api::problems::{Diagnosis, Problem, ProblemSeverity};
+use squorum_admin_api::problems::{Diagnosis, Problem};
 use squorum_proto::push::{DropReport, JobReport};
 use squorum_schedules::GroupArn;
 use squorum_types::Timestamp;
 use squorum_types::calendar::iso_8601;
 
 use super::text::count;
-
-const WAITING: &str = "waiting schedules";
 
 /// Explains why the runs of a group are failing, or why its runner is waiting.
 pub(super) fn of_job(group: &GroupArn, job: &JobReport) -> Diagnosis {
@@ -21,16 +19,13 @@ pub(super) fn of_job(group: &GroupArn, job: &JobReport) -> Diagnosis {
         );
         let next_step = "Find the schedules with failed attempts, and repair their targets. Each \
             run is retried until its retry policy is exhausted.";
-        return new(group, "failing schedules", since_ms, cause, next_step);
+        return new(group, Problem::FailingSchedules, since_ms, cause, next_step);
     }
     let reason = job.idle_reason.trim_end_matches('.');
     let cause = format!("No schedule in the group {name} is running: {reason}.");
     let next_step = "Check the clocks of the nodes, and correct them if they are wrong. The runs \
         that are due start when the wait ends.";
-    Diagnosis {
-        severity: ProblemSeverity::Warning,
-        ..new(group, WAITING, since_ms, cause, next_step)
-    }
+    new(group, Problem::WaitingSchedules, since_ms, cause, next_step)
 }
 
 /// Explains that a group has dropped or skipped runs.
@@ -47,26 +42,33 @@ pub(super) fn of_drops(group: &GroupArn, drops: &DropReport) -> Diagnosis {
         These runs are not repeated, so send their messages yourself if they are needed.";
     Diagnosis {
         dropped: Some(drops.count),
-        ..new(group, "lost runs", drops.first_at_ms, cause, next_step)
+        ..new(
+            group,
+            Problem::LostRuns,
+            drops.first_at_ms,
+            cause,
+            next_step,
+        )
     }
 }
 
-/// Released clients reject a `problem` that they do not know, so only `kind` names the new ones.
-fn new(group: &GroupArn, title: &str, since_ms: u64, cause: String, next_step: &str) -> Diagnosis {
+fn new(
+    group: &GroupArn,
+    problem: Problem,
+    since_ms: u64,
+    cause: String,
+    next_step: &str,
+) -> Diagnosis {
     let (account, region, name) = (&group.account, &group.region, group.name());
-    let closest = Problem::FailingSubscription;
-    let filter = if title == WAITING {
-        ""
-    } else {
-        " --outcome failing"
+    let filter = match problem {
+        Problem::WaitingSchedules => "",
+        _ => " --outcome failing",
     };
     Diagnosis {
-        kind: title.replace(' ', "-"),
-        title: title.to_owned(),
         command: Some(format!(
             "squorum schedule list --group={name} --account {account} --region {region}{filter}"
         )),
-        ..super::new(closest, Timestamp(since_ms), cause, next_step)
+        ..super::new(problem, Timestamp(since_ms), cause, next_step)
     }
 }
 
@@ -93,6 +95,7 @@ mod tests {
             (of_job(&job("the clock jumped")), "waiting-schedules"),
             (of_drops(&drops, Some(of_job(&job("")))), "lost-runs"),
         ] {
+            assert_eq!(serde_json::json!(diagnosis.problem), kind);
             assert_eq!(diagnosis.kind, kind);
             let text = diagnosis.cause + &diagnosis.next_step;
             assert!(text.contains("group nightly"), "{text}");

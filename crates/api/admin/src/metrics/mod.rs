@@ -53,7 +53,7 @@ pub struct Scrape {
     pub process: Option<ProcessMetrics>,
     /// The node's own metrics, or `None` while the node is starting.
     pub node: Option<Observation>,
-    /// The state of the placement, or `None` if the cluster has no replication factor.
+    /// The state of the placement, or `None` while the node is starting.
     pub placement: Option<PlacementObservation>,
     pub requests: Option<Requests>,
     pub lost_lines: LostLines,
@@ -139,9 +139,7 @@ impl Collector for Scrape {
                 placement::write(&mut encoder, placement)?;
             }
             log::write(&mut encoder, node)?;
-            if let Some(report) = &node.scrub {
-                scrub::write(&mut encoder, report)?;
-            }
+            scrub::write(&mut encoder, &node.scrub)?;
             queues::write(&mut encoder, node)?;
             encryption::write(&mut encoder, &node.encryption)?;
             by_queue::write(&mut encoder, &node.queues)?;

@@ -1,4 +1,4 @@
-//! Metrics for the placement of shards in a cluster that has a replication factor.
+//! Metrics for the placement of shards.
 
 use std::fmt;
 

@@ -40,9 +40,9 @@ const SECTIONS: &[(&str, &str, &str)] = &[
         "The `group` label is `meta` for the metadata group and `shard-N` for a shard. The `replica` label is a \
          node ID. A node reports only the groups that it stores."),
     ("squorum_replication_factor", "Placement",
-        "These metrics are exported only if the cluster has a [replication factor](../deploy/scaling.md). \
-         Except for the last two, they describe the whole cluster as one node sees it. A node that is cut \
-         off considers most shards unavailable, so take the minimum over all nodes."),
+        "Except for the last two, these metrics describe the [placement](../deploy/scaling.md) in the whole \
+         cluster as one node sees it. A node that is cut off considers most shards unavailable, so take \
+         the minimum over all nodes."),
     ("squorum_disk_free_bytes", "Disk, log and snapshots", ""),
     ("squorum_scrub_completed_at_seconds", "Damaged data", ""),
     ("squorum_messages", "Messages and commands",

@@ -76,7 +76,7 @@ fn observation() -> Observation {
             ..MessageTotals::default()
         },
         discards: Default::default(),
-        scrub: Some(Default::default()),
+        scrub: Default::default(),
         encryption: EncryptionObservation {
             unreadable: vec![("arn:aws:sqs:us-east-1:000000000000:jobs".into(), 1)],
             ..Default::default()

@@ -53,9 +53,9 @@ pub(crate) async fn change(
         Err(AccessChangeError::Securing(error)) => {
             let status = match &error {
                 AuthSetupError::NotPrepared
-                | AuthSetupError::Change(
-                    ChangeError::FeatureNotEnabled | ChangeError::Conflict | ChangeError::Quota(_),
-                ) => StatusCode::CONFLICT,
+                | AuthSetupError::Change(ChangeError::Conflict | ChangeError::Quota(_)) => {
+                    StatusCode::CONFLICT
+                }
                 AuthSetupError::Change(ChangeError::Store(RecordError::Unavailable { .. })) => {
                     StatusCode::SERVICE_UNAVAILABLE
                 }

@@ -70,10 +70,10 @@ pub(crate) async fn step(
                     return Ok(rejection(StatusCode::BAD_REQUEST, "invalid snapshot ID"));
                 };
                 node.backups.release_moment(snapshot).await;
-                let is_recorded = match taken_at_ms {
-                    Some(at_ms) => node.backups.record_backup(Timestamp(at_ms)).await?,
-                    None => false,
-                };
+                if let Some(at_ms) = taken_at_ms {
+                    node.backups.record_backup(Timestamp(at_ms)).await?;
+                }
+                let is_recorded = taken_at_ms.is_some();
                 Ok(json(&BackupEnded { is_recorded }))
             }
         }

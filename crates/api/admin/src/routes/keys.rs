@@ -77,8 +77,8 @@ async fn rotate_account_key(node: &ManagedNode, account: &str) -> Response {
         return rejection(StatusCode::BAD_REQUEST, "the account ID must be 12 digits");
     };
     match node.administration.rotate_account_key(&account).await {
-        Ok(account_key) => json(&KeyRotated { account_key }),
-        Err(ChangeError::FeatureNotEnabled) => {
+        Ok(Some(account_key)) => json(&KeyRotated { account_key }),
+        Ok(None) => {
             let reason = "encryption at rest is not enabled yet; start all nodes with the same \
                  --master-key-file, and then wait a few seconds";
             rejection(StatusCode::CONFLICT, reason)
@@ -89,9 +89,7 @@ async fn rotate_account_key(node: &ManagedNode, account: &str) -> Response {
 
 pub(super) fn change_error_response(error: &ChangeError) -> Response {
     let status = match error {
-        ChangeError::Conflict | ChangeError::FeatureNotEnabled | ChangeError::Quota(_) => {
-            StatusCode::CONFLICT
-        }
+        ChangeError::Conflict | ChangeError::Quota(_) => StatusCode::CONFLICT,
         ChangeError::Store(RecordError::Unavailable { .. }) => StatusCode::SERVICE_UNAVAILABLE,
         ChangeError::Store(RecordError::Internal { .. }) => StatusCode::INTERNAL_SERVER_ERROR,
     };

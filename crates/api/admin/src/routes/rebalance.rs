@@ -164,7 +164,7 @@ fn status(state: &RebalanceForecast, cluster: &ClusterStatus) -> RebalanceStatus
         preferred.is_some() && preferred.as_ref() != actual.and_then(|it| it.leader.as_ref())
     });
     RebalanceStatus {
-        replication_factor: placement.replication_factor.map(|it| it as u32),
+        replication_factor: placement.factor() as u32,
         is_paused: placement.is_paused,
         is_balanced: state.is_balanced,
         shard_count: placement.shard_count(),

@@ -1,20 +1,17 @@
 //! Handlers for the routes under `/scrub`.
 
-use std::sync::Arc;
-
 use axum::extract::State;
-use axum::http::StatusCode;
 use axum::response::Response;
 use squorum_admin_api::scrub::{DamagedMessage, NodeScrub, ScrubOverview, ScrubStarted, ScrubStep};
-use squorum_management::ManagedNode;
 use squorum_node::scrub_status;
 
+use super::queues::starting;
 use super::request::JsonBody;
-use super::response::{json, rejection};
+use super::response::json;
 use crate::state::AdminState;
 
 pub(crate) async fn overview(State(state): State<AdminState>) -> Result<Response, Response> {
-    let node = scrubbing_node(&state).map_err(|(status, reason)| rejection(status, &reason))?;
+    let node = state.running().ok_or_else(|| starting(&state))?.node;
     let overview = node.administration.scrub_overview().await;
     let names = node.observer.member_names();
     let nodes = overview.members.iter().map(|(id, report)| NodeScrub {
@@ -41,18 +38,7 @@ pub(crate) async fn step(
     State(state): State<AdminState>,
     JsonBody(ScrubStep::Start): JsonBody<ScrubStep>,
 ) -> Result<Response, Response> {
-    let node = scrubbing_node(&state).map_err(|(status, reason)| rejection(status, &reason))?;
+    let node = state.running().ok_or_else(|| starting(&state))?.node;
     let pass = node.administration.start_scrub().await;
     Ok(json(&ScrubStarted { pass }))
-}
-
-fn scrubbing_node(state: &AdminState) -> Result<Arc<ManagedNode>, (StatusCode, String)> {
-    match state.running() {
-        Some(running) if running.node.administration.can_scrub() => Ok(running.node),
-        Some(_) => Err((
-            StatusCode::CONFLICT,
-            "scrubbing requires feature level 14; run `squorum upgrade finish` first".to_owned(),
-        )),
-        None => Err((StatusCode::SERVICE_UNAVAILABLE, state.startup_status())),
-    }
 }

@@ -57,23 +57,19 @@ async fn execute(
         }
     };
     let decision = node.administration.prepare_stop(stopping, mode).await?;
-    Ok(describe(stopping, mode, decision))
+    Ok(describe(stopping, decision))
 }
 
-fn describe(node: NodeId, mode: StopMode, decision: StopDecision) -> StopPrepared {
+fn describe(node: NodeId, decision: StopDecision) -> StopPrepared {
     let (outcome, group, waiting_for) = match decision.answer {
         StopAnswer::Safe => (StopOutcome::Safe, None, None),
         StopAnswer::TooFewVoters(group) => (StopOutcome::TooFewVoters, Some(group), None),
         StopAnswer::NoMajority(group) => (StopOutcome::NoMajority, Some(group), None),
         StopAnswer::Wait { group, member, .. } => (StopOutcome::Wait, Some(group), Some(member)),
     };
-    let permit = match (outcome, decision.has_permit, mode) {
-        (StopOutcome::Safe, true, _) => {
+    let permit = match (outcome, decision.has_permit) {
+        (StopOutcome::Safe, true) => {
             " It holds a stop permit for five minutes or until it restarts."
-        }
-        (StopOutcome::Safe, false, StopMode::Permit) => {
-            " No permit was recorded because an upgrade is not finished, so stop only one node at \
-             a time."
         }
         _ => "",
     };

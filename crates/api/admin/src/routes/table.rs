@@ -109,9 +109,10 @@ fn monitoring() -> Vec<Route> {
             .details("If the node can serve requests, the response has status 200 and the body \
                 `ready`. Otherwise, the status is 503 and the body is `not ready:` followed by \
                 the reason. A ready node has a working disk, the cluster's master key, and a \
-                leader for the metadata group. Without a replication factor, every shard must \
-                also have a leader. With one, the node stays ready while a shard is unavailable. \
-                See [Health checks](../operate/monitoring.md#health-checks).")
+                leader for the metadata group. If the members do not exceed the replication \
+                factor, every shard must also have a leader. In a larger cluster, the node stays \
+                ready while a shard is unavailable. See \
+                [Health checks](../operate/monitoring.md#health-checks).")
             .response_types(&["text/plain"]),
         Route::get("/metrics", Metrics("squorum:GetMetrics"), metrics::metrics)
             .hosts(Hosts::Any)
@@ -155,10 +156,9 @@ fn monitoring() -> Vec<Route> {
         Route::get("/history", Cluster(GET_STATUS), history::of_cluster)
             .without_quorum()
             .summary("Returns the last hour of all queues together.")
-            .details("Each node keeps the history of the whole cluster in memory. With a \
-                replication factor, only the voters of the metadata group keep it, and other \
-                nodes ask one of them. A node that restarts copies the history from another \
-                member.")
+            .details("The voters of the metadata group keep the history of the whole cluster in \
+                memory, and other nodes ask one of them. A node that restarts copies the \
+                history from another member.")
             .response::<History>(),
     ]
 }
@@ -289,9 +289,7 @@ fn grouping() -> Vec<Route> {
             .summary("Lists the message groups of a FIFO queue.")
             .details("Groups are returned one partition at a time, and are sorted by ID within a \
                 partition. A page ends after about 2 seconds, so keep requesting pages until \
-                `next_token` is null. The request is authorized and audited like a peek. Below \
-                feature level 9, the node answers from its own replica, which can be slightly out \
-                of date.")
+                `next_token` is null. The request is authorized and audited like a peek.")
             .parameters(QUEUE)
             .parameters(&[
                 Boolean.named("locked", "If `true`, returns only the groups whose first message \
@@ -333,8 +331,7 @@ fn message_actions() -> Vec<Route> {
                 even if the action was not possible for some of the messages, so check each \
                 outcome. Repeating a request never deletes or moves a message twice. If the first \
                 attempt succeeded, the repeated one reports `not-found`. Each request is recorded \
-                in the audit log with its message IDs and outcomes. Below feature level 9, the \
-                response has status 409."),
+                in the audit log with its message IDs and outcomes."),
         on_messages("/queues/{account}/{name}/messages/release", &["sqs:ChangeMessageVisibility"],
             |call, request| Box::pin(messages::act(call, request, MessageAction::Release)))
             .summary("Makes selected in-flight messages visible.")
@@ -556,9 +553,7 @@ fn administration() -> Vec<Route> {
             .response::<Upgraded>(),
         Route::post("/cluster", Cluster(CHANGE_MEMBERS), rebalance::change_cluster)
             .summary("Sets the replication factor.")
-            .details("Replicas are then added or removed in the background. The request fails \
-                with status 409 if an upgrade has not been finished. The first such request also \
-                fails while a member is joining or leaving.")
+            .details("Replicas are then added or removed in the background.")
             .request::<ClusterChange>()
             .response::<RebalanceStatus>(),
         Route::get("/rebalance", Cluster(GET_STATUS), rebalance::show)
@@ -575,8 +570,8 @@ fn administration() -> Vec<Route> {
             .response::<RebalanceStatus>(),
         Route::post("/rebalance", Cluster(CHANGE_MEMBERS), rebalance::step)
             .summary("Pauses or resumes rebalancing, or moves one replica.")
-            .details("The request fails with status 409 if the cluster has no replication factor, \
-                or if the move is unsafe or would be reversed.")
+            .details("The request fails with status 409 if the move is unsafe or would be \
+                reversed.")
             .request::<RebalanceStep>()
             .response::<RebalanceStatus>(),
         Route::get("/recovery", Cluster(GET_STATUS), recovery::plan)
@@ -601,8 +596,7 @@ fn scrubbing() -> Vec<Route> {
         Route::get("/scrub", Cluster(GET_STATUS), scrub::overview)
             .without_quorum()
             .summary("Returns the progress of each member's scrubber, and lists the damaged messages.")
-            .details("See [Damaged data](../operate/damaged-data.md). The request fails with status \
-                409 below feature level 14.")
+            .details("See [Damaged data](../operate/damaged-data.md).")
             .response::<ScrubOverview>(),
         Route::post("/scrub", Cluster(SCRUB), scrub::step)
             .summary("Starts a scrub on every member.")

@@ -4,15 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::extract::{FromRequest, Query, Request};
-use axum::http::StatusCode;
 use axum::response::Response;
 use squorum_admin_api::message_actions::{MessageResults, MessageSelection, POSITIONS_MAX};
 use squorum_management::ManagedNode;
 use squorum_management::{MessageAddress, Selection};
 use squorum_pipeline::{AccessError, Call};
 use squorum_proto::queue::MessageAction;
+use squorum_types::Region;
 use squorum_types::service::{Authorized, QueueInfo};
-use squorum_types::{Feature, Region};
 
 use super::audit::results_response;
 use super::destinations::Destinations;
@@ -58,7 +57,6 @@ pub(in crate::routes) async fn act(
             MessageAction::Delete => queue_or_backlog_of(&target).cloned(),
             _ => queue_of(&target).cloned(),
         })?;
-        check_feature_level(node)?;
         let addresses = positions.into_iter().map(|it| it.address_in(&queue));
         let addresses: Vec<_> = addresses.collect();
         let (ids, mut outcomes) = identify(call, node, &queue, &addresses).await;
@@ -107,18 +105,6 @@ fn check_body(
         Position::decode(text).ok_or_else(|| RequestError::Invalid(reason()))
     });
     positions.collect()
-}
-
-fn check_feature_level(node: &ManagedNode) -> Result<(), RequestError> {
-    if node.inspector.has_message_actions() {
-        return Ok(());
-    }
-    let reason = format!(
-        "acting on selected messages requires feature level {}; upgrade every node, then run \
-         `squorum upgrade finish`",
-        Feature::MessageActions.level()
-    );
-    Err(RequestError::Other(StatusCode::CONFLICT, reason))
 }
 
 /// Records the ID of each message in the audit event, before the action removes the message. Returns

@@ -37,11 +37,11 @@ pub(super) fn to_message(message: &PeekedMessage) -> Result<Message, CodecError>
         message_attributes: message_attributes.collect(),
         visible_at: message.visible_at.map(|at| at.0),
         partition: message.position.partition,
-        state: Some(match message.state {
+        state: match message.state {
             MessageState::Visible => messages::MessageState::Visible,
             MessageState::InFlight => messages::MessageState::InFlight,
             MessageState::Delayed => messages::MessageState::Delayed,
-        }),
+        },
         position: None,
         cause: to_cause(message),
     })

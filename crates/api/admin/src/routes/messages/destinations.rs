@@ -10,16 +10,13 @@ use squorum_management::{DeadLetterSource, ManagedNode, MessageAddress};
 use squorum_pipeline::{AccessError, Call};
 use squorum_proto::topic::Subscription;
 use squorum_topics::{SubscriptionArn, delivery_queue};
+use squorum_types::QueueArn;
 use squorum_types::service::{Authorized, QueueInfo, ServiceError};
-use squorum_types::{Feature, QueueArn};
 
 use super::actions::ActionError;
 use super::outcomes::Explained;
 use super::subscriptions::find_subscriptions;
 use super::{RequestError, invalid};
-
-const UPGRADE_FIRST: &str = "A dead letter cannot return to its subscription until the cluster \
-    upgrade is complete. Upgrade all nodes, then run `squorum upgrade finish`.";
 
 /// The queue to which a message goes, or the reason that the message stays where it is.
 pub(super) type Destination = Result<Authorized<Arc<QueueInfo>>, Explained>;
@@ -88,12 +85,6 @@ impl Destinations<'_> {
                 "The message is not a dead letter of a confirmed subscription that still exists",
             ));
         };
-        if !Feature::Causes.is_enabled_at(self.call.backend.feature_level()) {
-            return Ok(Err(Explained::new(
-                MessageOutcome::NoDestination,
-                UPGRADE_FIRST,
-            )));
-        }
         let subscribed = QueueArn::parse(&subscription.endpoint);
         let target = subscribed
             .clone()

@@ -17,13 +17,11 @@ pub(super) fn to_summary(
 ) -> QueueSummary {
     let (queue, messages, traffic) = (&overview.queue, &overview.messages, &overview.traffic);
     let policy = queue.attributes.redrive_policy.as_ref();
-    let mut kinds = overview.problems.iter().map(|it| kind_of(&it.problem));
     QueueSummary {
         name: queue.name.to_string(),
         account: queue.account.to_string(),
         region: queue.region.to_string(),
-        problem: kinds.clone().next(),
-        trouble: kinds.find(|kind| kind.is_released()),
+        problem: overview.problems.first().map(|it| kind_of(&it.problem)),
         problems: reported(overview)
             .map(|it| explain(overview, it, now))
             .collect(),
