@@ -43,12 +43,7 @@ enum ScrubCommand {
 }
 
 pub(crate) fn run(arguments: &ScrubArguments) -> ExitCode {
-    let result = arguments.run().map_err(|error| match error {
-        RequestError::InvalidResponse(_, reason) if reason == "HTTP status 404" => {
-            RequestError::OlderNode
-        }
-        error => arguments.connection.explain_older_node(error),
-    });
+    let result = arguments.run();
     let has_failed = result.as_ref().is_ok_and(|(_, is_clean)| !is_clean);
     match print_result(result.map(|(text, _)| text)) {
         _ if has_failed => ExitCode::FAILURE,

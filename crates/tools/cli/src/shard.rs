@@ -53,11 +53,7 @@ struct RecoverArguments {
 
 pub(crate) fn run(arguments: &ShardArguments) -> ExitCode {
     let ShardCommand::Recover(recover) = &arguments.command;
-    print_result(arguments.recover(recover).map_err(|error| match error {
-        // Every version that lacks this route responds to it with status 404.
-        RequestError::Rejected { status: 404, .. } => RequestError::OlderNode,
-        error => arguments.connection.explain_older_node(error),
-    }))
+    print_result(arguments.recover(recover))
 }
 
 impl ShardArguments {

@@ -43,8 +43,12 @@ pub enum RequestError {
     /// An error response of the SQS, SNS or STS API. `code` has no namespace.
     #[error("{}", printable::line(.message))]
     Aws { code: String, message: String },
-    #[error("the node runs an older version that lacks this command; ask an upgraded node")]
-    OlderNode,
+    /// The node lacks a route or a parameter.
+    #[error(
+        "{} does not know this request ({}); if it runs an older version, ask an upgraded node",
+        .0, printable::line(.1)
+    )]
+    UnknownRequest(Address, String),
     /// The command failed for a reason other than the connection or an error response.
     #[error("{0}")]
     Other(String),

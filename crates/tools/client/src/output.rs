@@ -28,8 +28,6 @@ use crate::{RequestError, signals};
 /// The format in which a command prints its result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Output {
-    // Keep accepting `table`, which is what some commands called this format in earlier releases.
-    #[value(alias = "table")]
     Text,
     Json,
 }

@@ -195,10 +195,9 @@ fn problem(admin: &Route, status: &ClusterStatus) -> Option<String> {
         ));
     }
     let code = FINDINGS.iter().find(|code| {
-        status
-            .findings
-            .iter()
-            .any(|it| it.code.as_deref() == Some(code) && it.severity > Severity::Info)
+        status.findings.iter().any(|it| {
+            it.kind().is_some_and(|kind| kind.code() == **code) && it.severity > Severity::Info
+        })
     })?;
     Some(format!("{} reports {code}", admin.name))
 }

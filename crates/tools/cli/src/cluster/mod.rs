@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
+use serde_json::Value;
 use squorum_admin_api::rebalance::{ClusterChange, RebalanceStatus, RebalanceStep, parse_group};
 use squorum_client::RequestError;
 use squorum_client::confirm::ConfirmArguments;
@@ -39,14 +40,13 @@ pub struct ClusterArguments {
 enum ClusterCommand {
     /// Set the number of nodes that store each shard
     ///
-    /// Until a cluster has a replication factor, every node stores every shard, and the cluster can
-    /// have at most 5 nodes. With one, it can have up to 50. You can change the factor later, but
-    /// you cannot remove it. Replicas are added or removed in the background.
+    /// With 3, a shard tolerates the failure of one of its nodes, and with 5, of two. If the cluster
+    /// has no more members than this, every member stores every shard. Replicas are added or removed
+    /// in the background.
     Set(SetArguments),
     /// Show, preview, pause or resume the moves of replicas between nodes
     ///
-    /// A cluster that has a replication factor rebalances automatically. Without a subcommand, this
-    /// shows the status.
+    /// The cluster rebalances automatically. Without a subcommand, this shows the status.
     Rebalance(RebalanceArguments),
     /// Move one replica to another node
     ///
@@ -113,7 +113,7 @@ fn parse_factor(text: &str) -> Result<u32, &'static str> {
 }
 
 pub(crate) fn run(arguments: &ClusterArguments) -> ExitCode {
-    let result = match &arguments.command {
+    print_result(match &arguments.command {
         ClusterCommand::Set(set) => arguments.set(set),
         ClusterCommand::Rebalance(rebalance) => arguments.rebalance(rebalance),
         ClusterCommand::Move { group, from, to } => {
@@ -124,27 +124,35 @@ pub(crate) fn run(arguments: &ClusterArguments) -> ExitCode {
             let (group, from, to) = (group.to_string(), from.clone(), to.clone());
             arguments.step(&RebalanceStep::Move { group, from, to }, done)
         }
-    };
-    print_result(result.map_err(|error| match error {
-        // Every version that lacks these routes responds to them with status 404.
-        RequestError::Rejected { status: 404, .. } => RequestError::OlderNode,
-        error => arguments.connection.explain_older_node(error),
-    }))
+    })
+}
+
+/// Parses the state of rebalancing. Version 0.4.0 reports a null factor if every member stores every
+/// shard.
+fn parse(mut document: Value) -> Result<RebalanceStatus, RequestError> {
+    if document.get("replication_factor") == Some(&Value::Null) {
+        document["replication_factor"] = document["nodes"].as_array().map(Vec::len).into();
+    }
+    serde_json::from_value(document).map_err(RequestError::other)
 }
 
 impl ClusterArguments {
+    fn fetch(&self, path: &str) -> Result<RebalanceStatus, RequestError> {
+        parse(self.connection.admin()?.get(path, TIMEOUT)?)
+    }
+
     fn set(&self, arguments: &SetArguments) -> Result<String, RequestError> {
         let replication_factor = arguments.replication_factor;
         let path = format!("/rebalance?replication-factor={replication_factor}");
         if arguments.dry_run {
             let format = |it: &RebalanceStatus, names: &NodeNames| {
-                report::dry_run(it, names, Some(replication_factor))
+                report::dry_run(it, names, replication_factor)
             };
-            return self.show(&self.connection.admin()?.get(&path, TIMEOUT)?, format);
+            return self.show(&self.fetch(&path)?, format);
         }
-        let before: RebalanceStatus = self.connection.admin()?.get("/rebalance", TIMEOUT)?;
+        let before = self.fetch("/rebalance")?;
         let members = before.nodes.len() as u32;
-        let copies = before.replication_factor.unwrap_or(members).min(members);
+        let copies = before.replication_factor.min(members);
         if replication_factor < copies {
             let loss = format!(
                 "reduce the copies of each message from {copies} to {replication_factor}, so that a \
@@ -155,10 +163,8 @@ impl ClusterArguments {
                 .ask(&self.connection, "yes", || Ok(Some(loss)))?;
         }
         let change = ClusterChange { replication_factor };
-        let status: RebalanceStatus = self
-            .connection
-            .admin()?
-            .post("/cluster", &change, TIMEOUT)?;
+        let admin = self.connection.admin()?;
+        let status = parse(admin.post("/cluster", &change, TIMEOUT)?)?;
         if members < replication_factor {
             complain(format!(
                 "warning: the cluster has fewer than {replication_factor} members, so every member \
@@ -182,10 +188,7 @@ impl ClusterArguments {
                 let query =
                     Vec::from_iter(without.map(|it| format!("without={}", percent_encode(it))));
                 let path = format!("/rebalance?{}", query.join("&"));
-                let status = self
-                    .connection
-                    .admin()?
-                    .get(path.trim_end_matches('?'), TIMEOUT)?;
+                let status = self.fetch(path.trim_end_matches('?'))?;
                 self.show(&status, |it, names| {
                     report::dry_run(it, names, it.replication_factor)
                 })
@@ -196,10 +199,9 @@ impl ClusterArguments {
             (Some(RebalanceCommand::Status { wait: true }), _) => {
                 self.show(&self.wait()?, report::status)
             }
-            (Some(RebalanceCommand::Status { .. }) | None, _) => self.show(
-                &self.connection.admin()?.get("/rebalance", TIMEOUT)?,
-                report::status,
-            ),
+            (Some(RebalanceCommand::Status { .. }) | None, _) => {
+                self.show(&self.fetch("/rebalance")?, report::status)
+            }
             (Some(RebalanceCommand::Pause), _) => {
                 let done =
                     "Rebalancing is paused. Repairs, drains and the moves in progress continue.";
@@ -213,7 +215,7 @@ impl ClusterArguments {
     }
 
     fn step(&self, step: &RebalanceStep, done: String) -> Result<String, RequestError> {
-        let status: RebalanceStatus = self.connection.admin()?.post("/rebalance", step, TIMEOUT)?;
+        let status = parse(self.connection.admin()?.post("/rebalance", step, TIMEOUT)?)?;
         self.format.output.choose(&status, || done)
     }
 
@@ -229,7 +231,7 @@ impl ClusterArguments {
 
     /// Polls until the cluster is balanced, and prints a line whenever the progress changes.
     fn wait(&self) -> Result<RebalanceStatus, RequestError> {
-        let mut status: RebalanceStatus = self.connection.admin()?.get("/rebalance", TIMEOUT)?;
+        let mut status = self.fetch("/rebalance")?;
         let names = NodeNames::fetch(self.connection.admin()?);
         exit_with_advice(
             "rebalancing continues in the cluster; run the command again to follow it",
@@ -254,7 +256,7 @@ impl ClusterArguments {
                 printed = summary;
             }
             std::thread::sleep(POLL_INTERVAL);
-            match self.connection.admin()?.get("/rebalance", TIMEOUT) {
+            match self.fetch("/rebalance") {
                 Ok(latest) => (status, responded_at) = (latest, Instant::now()),
                 Err(error) if responded_at.elapsed() > OUTAGE_MAX => return Err(error),
                 Err(_) => {}

@@ -12,10 +12,6 @@ use crate::status::format_bytes;
 pub(super) const FOLLOW: &str =
     "Run `squorum cluster rebalance status --wait` to follow the progress.";
 
-const NO_FACTOR: &str = "\
-The cluster has no replication factor, so every node stores every shard and nothing is rebalanced.
-To set one, run `squorum cluster set --replication-factor 3`.";
-
 /// Maximum number of blocked groups that are named in one line.
 const NAMED_MAX: usize = 8;
 
@@ -54,9 +50,7 @@ pub(super) fn summary(status: &RebalanceStatus, names: &NodeNames) -> String {
 }
 
 pub(super) fn status(status: &RebalanceStatus, names: &NodeNames) -> String {
-    let Some(factor) = status.replication_factor else {
-        return NO_FACTOR.to_owned();
-    };
+    let factor = status.replication_factor;
     let summary = summary(status, names);
     let sections = [
         format!(
@@ -71,10 +65,7 @@ pub(super) fn status(status: &RebalanceStatus, names: &NodeNames) -> String {
 }
 
 /// Describes the moves that would follow with the replication factor `factor`.
-pub(super) fn dry_run(status: &RebalanceStatus, names: &NodeNames, factor: Option<u32>) -> String {
-    let Some(factor) = factor else {
-        return NO_FACTOR.to_owned();
-    };
+pub(super) fn dry_run(status: &RebalanceStatus, names: &NodeNames, factor: u32) -> String {
     let all = [&status.moving[..], &status.planned].concat();
     let sections = [
         format!(

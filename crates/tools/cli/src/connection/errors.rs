@@ -67,7 +67,7 @@ fn without_code(
         (403, true) if reason.contains("--allowed-hosts") => reason,
         (401 | 403..=405, true) => format!(
             "{address} does not serve the SQS and SNS APIs ({reason}). They are missing from the \
-             admin port if the node runs with --console off or is an older version; add \
+             admin port if the node runs with --console off; add \
              --endpoint-url with the URL of the SQS port, such as http://{}:9324",
             address.host
         ),

@@ -42,8 +42,8 @@ pub(super) fn format(keys: &KeyReport) -> String {
         _ if keys.master_key.is_none() => text,
         Some(exposure) => text + &exposed_secrets(exposure) + &exposed_messages(exposure),
         None => {
-            text + "\nThis node cannot check whether any keys were stored in plaintext. Either it \
-                 does not have the master key, or it is running an older version."
+            text + "\nThis node cannot check whether any keys were stored in plaintext, because it \
+                 does not have the master key."
         }
     }
 }

@@ -48,7 +48,7 @@ impl Verb {
     pub(super) fn applies_to(self, message: &Message) -> bool {
         let receives = message.attributes.get("ApproximateReceiveCount");
         let is_new = receives.is_none_or(|it| it == "0");
-        !(self == Verb::Release && is_new && message.state == Some(MessageState::Delayed))
+        !(self == Verb::Release && is_new && message.state == MessageState::Delayed)
     }
 
     /// Returns the outcome of repeating an action that has already taken effect.
@@ -114,7 +114,7 @@ impl Action {
         match self.submit_all(admin, messages, &mut results) {
             Ok(()) => {}
             Err(failure) if results.iter().all(Outcome::is_untouched) => {
-                return Err(admin.explain_older_node(failure));
+                return Err(failure);
             }
             Err(failure) => error = Some(failure.to_string()),
         }

@@ -70,10 +70,13 @@ enum Found {
 
 impl Selected {
     pub(super) fn of(message: &Message) -> Result<Selected, RequestError> {
+        let position = message.position.clone();
         let number = message.attributes.get("SequenceNumber");
         Ok(Selected {
             id: message.message_id.clone(),
-            position: message.position.clone().ok_or(RequestError::OlderNode)?,
+            position: position.ok_or_else(|| {
+                RequestError::other("the node reported a message without its position")
+            })?,
             sequence_number: number.and_then(|it| it.parse().ok()),
         })
     }

@@ -64,6 +64,10 @@ struct DepartureArguments {
 #[derive(Clone, Debug, Subcommand)]
 enum ChangeCommand {
     /// Add a node that is waiting to join the cluster
+    ///
+    /// While the members do not exceed the replication factor, the node receives a copy of every
+    /// shard, and the command waits for that. Any further node adds capacity instead, and receives
+    /// its share of the shards in the background.
     Add {
         /// Name or ID of the waiting node
         node: String,
@@ -78,9 +82,8 @@ enum ChangeCommand {
     },
     /// Decommission a running member
     ///
-    /// The member first transfers leadership of its Raft groups to other members, and then leaves
-    /// each group. If the cluster has a replication factor, the member's shards are copied to other
-    /// members first. Once the member has left the cluster, its process exits.
+    /// The member's shards are copied to other members first, and it hands over the leadership of
+    /// its Raft groups. Once the member has left the cluster, its process exits.
     Drain {
         /// Name or ID of the member
         node: String,
@@ -174,8 +177,14 @@ fn change(arguments: &NodeArguments, command: &ChangeCommand) -> Result<String, 
             Output::Json => complain(line),
         })?
     };
-    output.choose(
-        &serde_json::json!({"node": node, "state": last_line}),
-        || last_line.clone(),
-    )
+    // The change has succeeded, so a failure to read the status is not an error.
+    let added = matches!(command, ChangeCommand::Add { .. }).then(|| status::fetch(admin).ok());
+    let note = added
+        .flatten()
+        .and_then(|it| progress::copies_note(&it, node));
+    let document = serde_json::json!({"node": node, "state": last_line, "note": note});
+    output.choose(&document, || match &note {
+        Some(note) => format!("{last_line}\n{note}"),
+        None => last_line.clone(),
+    })
 }

@@ -85,31 +85,13 @@ pub(super) fn wait(
 
 /// Returns a line that describes the node's progress, and whether the node has reached `goal`.
 fn progress(status: &ClusterStatus, node: &str, label: &str, goal: Goal) -> (String, bool) {
-    let member = status.nodes.iter().find(|member| member.id == node);
-    let votes = status.groups.iter().filter(|group| {
-        let mut replicas = group.replicas.iter();
-        replicas.any(|replica| replica.node == node && replica.is_voter)
-    });
-    let (votes, all) = (votes.count(), status.groups.len());
-    if let Some(member) = member.filter(|_| status.placement.is_some()) {
-        let (line, is_done) = placed_progress(member, label, goal);
-        let note = permit_note(status).filter(|_| !is_done);
-        return (line + &note.unwrap_or_default(), is_done);
-    }
-    match (goal, member) {
-        (Goal::Active, Some(member)) if member.membership == MembershipStatus::Active => (
-            format!("Node {label} is a member and votes in all {all} Raft groups."),
-            true,
-        ),
-        (Goal::Active, Some(_)) => (
-            format!("Node {label} is joining. It votes in {votes} of {all} Raft groups."),
-            false,
-        ),
+    match (goal, status.nodes.iter().find(|member| member.id == node)) {
+        (_, Some(member)) => {
+            let (state, is_done) = member_progress(status, member, goal);
+            let note = permit_note(status).filter(|_| !is_done).unwrap_or_default();
+            (format!("Node {label} {state}{note}"), is_done)
+        }
         (Goal::Active, None) => (format!("Waiting for node {label} to start joining."), false),
-        (Goal::Removed, Some(_)) => (
-            format!("Node {label} is leaving. It still votes in {votes} of {all} Raft groups."),
-            false,
-        ),
         // The node that we are polling is still starting and doesn't list any members yet. Don't
         // mistake that for a completed removal.
         (Goal::Removed, None) if status.nodes.is_empty() => (
@@ -120,26 +102,70 @@ fn progress(status: &ClusterStatus, node: &str, label: &str, goal: Goal) -> (Str
     }
 }
 
-/// Describes the progress of a member of a cluster that has a replication factor.
-fn placed_progress(member: &NodeStatus, label: &str, goal: Goal) -> (String, bool) {
+/// A member is active before it has any shards. If every shard needs it, we also wait until it votes
+/// in every group, because the user counts on the additional copy.
+fn member_progress(status: &ClusterStatus, member: &NodeStatus, goal: Goal) -> (String, bool) {
     let shards = count(member.replica_count as usize, "shard");
-    match (goal, member.membership) {
-        (Goal::Active, MembershipStatus::Active) => (
-            format!(
-                "Node {label} is a member. Shards move to it in the background; run `squorum \
-                 cluster rebalance status` to follow them."
-            ),
+    if goal == Goal::Removed {
+        return (format!("is leaving. It still stores {shards}."), false);
+    }
+    let votes = status.groups.iter().filter(|group| {
+        let mut replicas = group.replicas.iter();
+        replicas.any(|replica| replica.node == member.id && replica.is_voter)
+    });
+    let (votes, all) = (votes.count(), status.groups.len());
+    let is_active = member.membership == MembershipStatus::Active;
+    match exceeded_factor(status, &member.id) {
+        Some(_) if is_active => (
+            "is a member. Shards move to it in the background; run `squorum cluster rebalance \
+             status` to follow them."
+                .to_owned(),
             true,
         ),
-        (Goal::Active, _) => (
-            format!("Node {label} is joining. It stores {shards}."),
-            false,
+        Some(_) => (format!("is joining. It stores {shards}."), false),
+        None if is_active && votes == all => (
+            format!("is a member and votes in all {all} Raft groups."),
+            true,
         ),
-        (Goal::Removed, _) => (
-            format!("Node {label} is leaving. It still stores {shards}."),
+        None => (
+            format!("is joining. It votes in {votes} of {all} Raft groups."),
             false,
         ),
     }
+}
+
+/// Returns the number of members after all membership changes, including the joining `node`.
+fn final_member_count(status: &ClusterStatus, node: &str) -> usize {
+    let is_replaced = |id| {
+        status
+            .nodes
+            .iter()
+            .any(|it| it.replaces.as_ref() == Some(id))
+    };
+    let others = status.nodes.iter().filter(|it| {
+        it.id != node && it.membership != MembershipStatus::Leaving && !is_replaced(&it.id)
+    });
+    others.count() + 1
+}
+
+/// Returns the replication factor if the members exceed it once `node` has joined.
+fn exceeded_factor(status: &ClusterStatus, node: &str) -> Option<u32> {
+    let factor = status.placement?.replication_factor;
+    (final_member_count(status, node) > factor as usize).then_some(factor)
+}
+
+/// Returns an explanation if the new `node` adds capacity rather than another copy of the messages.
+pub(super) fn copies_note(status: &ClusterStatus, node: &str) -> Option<String> {
+    const RAISE: &str = "`squorum cluster set --replication-factor 5`";
+    let factor = exceeded_factor(status, node)?;
+    let advice = match (factor, final_member_count(status, node)) {
+        (3, 4) => format!(" To survive two failures, add a fifth node and run {RAISE}."),
+        (3, _) => format!(" To survive two failures, run {RAISE}."),
+        _ => String::new(),
+    };
+    Some(format!(
+        "The node adds capacity. The cluster still keeps {factor} copies of each message.{advice}"
+    ))
 }
 
 /// Returns a sentence that names a member whose stop permit may delay the change.
@@ -166,6 +192,40 @@ mod tests {
         assert_eq!(permit_note(&status).as_deref(), Some(note));
     }
 
+    /// Adds an active member that has no shards yet.
+    fn add_member(status: &mut ClusterStatus, id: &str) {
+        let mut member = status.nodes[0].clone();
+        (member.id, member.replica_count) = (id.to_owned(), 0);
+        status.nodes.push(member);
+    }
+
+    #[test]
+    fn a_node_beyond_the_replication_factor_adds_capacity() {
+        let mut status = healthy();
+        assert_eq!(copies_note(&status, IDS[2]), None);
+        for (node, advice) in [("d", "add a fifth node and run"), ("e", "failures, run")] {
+            add_member(&mut status, node);
+            assert!(progress(&status, node, node, Goal::Active).1);
+            let note = copies_note(&status, node).unwrap_or_default();
+            let command = format!("{advice} `squorum cluster set --replication-factor 5`");
+            assert!(
+                note.contains("3 copies") && note.contains(&command),
+                "{note}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_node_that_takes_the_place_of_another_must_vote_in_every_group() {
+        let mut status = healthy();
+        add_member(&mut status, "d");
+        status.nodes[3].replaces = Some(IDS[0].to_owned());
+        assert!(!progress(&status, "d", "d", Goal::Active).1);
+        status.nodes[3].replaces = None;
+        status.nodes[0].membership = MembershipStatus::Leaving;
+        assert!(!progress(&status, "d", "d", Goal::Active).1);
+    }
+
     #[test]
     fn a_change_is_complete_when_the_node_is_active_or_no_longer_listed() {
         let mut status = healthy();
@@ -175,6 +235,8 @@ mod tests {
         status.nodes[2].membership = MembershipStatus::Joining;
         status.groups[0].replicas[2].is_voter = false;
         let joining = "Node node3 is joining. It votes in 1 of 2 Raft groups.";
+        assert_eq!(check(&status, Goal::Active), (joining.to_owned(), false));
+        status.nodes[2].membership = MembershipStatus::Active;
         assert_eq!(check(&status, Goal::Active), (joining.to_owned(), false));
         status.nodes.pop();
         assert!(!check(&status, Goal::Active).1);

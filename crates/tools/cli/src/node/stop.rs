@@ -100,7 +100,7 @@ pub(crate) fn ask(
                 ));
             }
             Err(error @ RequestError::Rejected { status: 503, .. }) => error.to_string(),
-            _ => return result.map_err(|error| admin.explain_older_node(error)),
+            _ => return result,
         };
         if started.elapsed() >= wait {
             if !wait.is_zero() {

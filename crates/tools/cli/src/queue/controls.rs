@@ -1,6 +1,6 @@
 //! Changes the delivery controls of a queue, and checks that they have taken effect.
 //!
-//! Controls are tags, which Amazon SQS and older versions accept without acting on them. A successful
+//! Controls are tags, which Amazon SQS and other servers accept without acting on them. A successful
 //! request therefore proves nothing, and only the admin API reports which controls are in effect.
 
 use std::collections::BTreeMap;
@@ -132,7 +132,7 @@ pub(super) fn check(connection: &Connection, queue: &Resource, changes: &[Change
         Err(error) => {
             complain(format!(
                 "squorum: warning: cannot confirm that the change has taken effect: {error}\n\
-                 Delivery controls are tags, which older versions and other servers store but ignore."
+                 Delivery controls are tags, which other servers store but ignore."
             ));
             Effect::Unknown
         }
@@ -144,8 +144,7 @@ pub(super) fn ignored(connection: &Connection, queue: &Resource, names: &str) ->
     let reason = match connection.is_aws() {
         true => "Amazon SQS does not support delivery controls".to_owned(),
         false => format!(
-            "{} probably runs an older version; upgrade it, run `squorum upgrade \
-             finish`, and then set the controls again",
+            "{} reports other values; check that no other client is changing these tags",
             connection.flags.cluster_name()
         ),
     };

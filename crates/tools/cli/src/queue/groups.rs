@@ -42,8 +42,7 @@ pub(super) fn run(
 ) -> Result<String, RequestError> {
     let page = arguments
         .queue
-        .inspect(admin, |queue| fetch(admin, queue, arguments));
-    let page = page.map_err(|error| admin.explain_older_node(error))?;
+        .inspect(admin, |queue| fetch(admin, queue, arguments))?;
     output.choose(&page, || render(&page, |page| format(page, now())))
 }
 

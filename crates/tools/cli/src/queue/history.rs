@@ -39,7 +39,7 @@ pub(super) fn run(
             })
             .and_then(|found| found.map_err(|queue| queue.missing(Some(admin)))),
     };
-    let history: History = history.map_err(|error| admin.explain_older_node(error))?;
+    let history: History = history?;
     quorum::warn_if_stale(history.stale.as_deref());
     output.choose(&history, || format(&history))
 }

@@ -80,11 +80,7 @@ pub(super) fn run(
     }
     // Names are shortened in the account of the user.
     defaults::account(admin)?;
-    let mut list: QueueList = match admin.get(&path, TIMEOUT) {
-        Err(error) if arguments.tag.is_some() => return Err(admin.explain_older_node(error)),
-        list => list?,
-    };
-    list.queues.iter_mut().for_each(QueueSummary::upgrade);
+    let list: QueueList = admin.get(&path, TIMEOUT)?;
     quorum::warn_if_stale(list.stale.as_deref());
     if output == Output::Json {
         return json_line(&list).map_err(RequestError::other);
@@ -101,10 +97,9 @@ pub(super) fn run(
     ]
     .into_iter()
     .any(Option::is_some);
-    // An older node does not have this route, and the caller may lack the permission for it.
+    // The caller may lack the permission for this route.
     let others = (!is_filtered).then(|| admin.get::<ProblemList>("/problems", TIMEOUT).ok());
     let others = others.flatten().unwrap_or_default();
-    let is_of_group = |it: &ResourceProblem| it.resource.contains(":schedule-group/");
     let has_group_problem = others.problems.iter().any(is_of_group);
     let [drops, others] = [true, false]
         .map(|has_drops| render(&others, |list| failing_subscriptions(list, has_drops)));
@@ -137,13 +132,17 @@ pub(crate) fn uncounted_shards(shards: &[u16]) -> String {
     }
 }
 
+fn is_of_group(problem: &ResourceProblem) -> bool {
+    problem.resource.contains(":schedule-group/")
+}
+
 /// Explains either the subscriptions and schedule groups that have lost messages, or the other failing
 /// ones.
 fn failing_subscriptions(list: &ProblemList, has_drops: bool) -> String {
     let failing = list
         .problems
         .iter()
-        .filter(|it| it.diagnosis.problem == Problem::FailingSubscription)
+        .filter(|it| is_of_group(it) || it.diagnosis.problem == Problem::FailingSubscription)
         .filter(|it| it.diagnosis.dropped.is_some() == has_drops);
     failing
         .take(EXPLAINED_MAX)
@@ -257,12 +256,12 @@ mod tests {
             }),
         };
         let jobs = QueueSummary {
-            problem: Some(Problem::NoConsumer),
+            problem: Some(Problem::Paused),
             problems: vec![Diagnosis {
-                problem: Problem::NoConsumer,
+                problem: Problem::Paused,
                 kind: "paused".to_owned(),
                 title: "paused".to_owned(),
-                severity: Problem::NoConsumer.severity(),
+                severity: Problem::Paused.severity(),
                 cause: "No client has polled the queue.".to_owned(),
                 since_ms: 1_700_000_000_000,
                 next_step: "Check that the consumers are running.".to_owned(),

@@ -77,8 +77,8 @@ fn row(message: &Message, now: Timestamp) -> [String; 5] {
         None => "now".to_owned(),
         Some(at_ms) => {
             let state = match message.state {
-                Some(MessageState::InFlight) => " (in flight)",
-                Some(MessageState::Delayed) => " (delayed)",
+                MessageState::InFlight => " (in flight)",
+                MessageState::Delayed => " (delayed)",
                 _ => "",
             };
             format!("in {}{state}", duration(Timestamp(at_ms).ms_since(now)))
@@ -128,7 +128,7 @@ mod tests {
             body: Some(body.to_owned()),
             body_base64: None,
             md5_of_body: String::new(),
-            state: None,
+            state: visible_at.map_or(MessageState::Visible, |_| MessageState::Delayed),
             position: None,
             cause: None,
             attributes,
@@ -155,8 +155,8 @@ mod tests {
             "\
  MESSAGE ID  SENT     RECEIVES  GROUP  VISIBLE   BODY
  id       1m4s ago  2         -      now       hello
- id       1m4s ago  2         g      in 2h0m   two\\nlines \\u001b[31m
- id       1m4s ago  2         -      in 1s     {long}…
+ id       1m4s ago  2         g      in 2h0m (delayed)  two\\nlines \\u001b[31m
+ id       1m4s ago  2         -      in 1s (delayed)  {long}…
 To show the next page, add --token TOKEN
 "
         );

@@ -62,15 +62,7 @@ pub(super) fn run(
 ) -> Result<String, RequestError> {
     let page = arguments
         .queue
-        .inspect(admin, |queue| fetch_messages(admin, queue, arguments));
-    let is_recent = arguments.id.is_some()
-        || arguments.state == Some(StateFilter::All)
-        || arguments.content.search.is_some()
-        || arguments.content.cause.is_some();
-    let page = page.map_err(|error| match is_recent {
-        true => admin.explain_older_node(error),
-        false => error,
-    })?;
+        .inspect(admin, |queue| fetch_messages(admin, queue, arguments))?;
     output.choose(&page, || {
         render(&page, |page| messages_table::text(page, now()))
     })
@@ -153,10 +145,11 @@ mod tests {
 
     #[test]
     fn pages_are_fetched_until_the_limit_is_reached() {
-        let message = r#"{"MessageId": "m", "MD5OfBody": "", "Attributes": {}, "Partition": 0}"#;
+        let message = r#"{"MessageId": "m", "MD5OfBody": "", "Attributes": {}, "Partition": 0,
+            "State": "visible"}"#;
         let page = |messages: &str, token: &str| {
             let body =
-                format!(r#"{{"messages": [{messages}], "next_token": {token}, "looked_at": 5}}"#);
+                format!(r#"{{"messages": [{messages}], "next_token": {token}, "scanned": 5}}"#);
             http("200 OK", &body)
         };
         let (admin, server) = serve(&[

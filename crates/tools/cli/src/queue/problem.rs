@@ -2,17 +2,16 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use squorum_admin_api::problems::{Diagnosis, Problem};
+use squorum_admin_api::problems::Diagnosis;
 use squorum_admin_api::queues::QueueSummary;
 use squorum_types::Timestamp;
 use squorum_types::calendar::iso_8601;
 
 use super::duration::duration;
 
-/// Returns the title of a queue's most serious problem. An older node reports only its kind.
+/// Returns the title of a queue's most serious problem.
 pub(crate) fn title(queue: &QueueSummary) -> Option<&str> {
-    let title = queue.problems.first().map(|it| it.title.as_str());
-    title.or(queue.problem.map(Problem::text))
+    queue.problems.first().map(|it| it.title.as_str())
 }
 
 /// Returns a paragraph with the problem of `subject`, its start time, its cause and the next step.

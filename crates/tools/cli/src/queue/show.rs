@@ -17,18 +17,17 @@ pub(super) fn run(
     queue: &QueueNameArguments,
     output: Output,
 ) -> Result<String, RequestError> {
-    let (mut summary, reference) = queue.inspect(admin, |queue| {
+    let (summary, reference) = queue.inspect(admin, |queue| {
         Ok((
             admin.get::<QueueSummary>(&queue.path(""), TIMEOUT)?,
             queue.clone(),
         ))
     })?;
-    summary.upgrade();
     quorum::warn_if_stale(summary.stale.as_deref());
     if output == Output::Json {
         return json_line(&summary).map_err(RequestError::other);
     }
-    // An older node does not have these routes.
+    // The summary is useful even if these requests fail.
     let clients = admin
         .get::<QueueClients>(&reference.path("/clients"), TIMEOUT)
         .unwrap_or_default();

@@ -121,7 +121,7 @@ impl ScopeArguments {
     /// Runs a request that changes nothing. The inner error is the resource that does not exist.
     ///
     /// If the user's account and region have no such resource, this tries the default account and
-    /// region, because nodes and earlier releases use a bare name for the resources there.
+    /// region, because nodes use a bare name for the resources there.
     pub(crate) fn inspect<T>(
         &self,
         admin: &AdminClient,

@@ -44,10 +44,9 @@ fn ask_for_account(admin: &AdminClient) -> Result<Option<AccountId>, RequestErro
     }
     match admin.session() {
         Ok(session) => Ok(session.caller.and_then(|it| AccountId::parse(&it.account))),
-        // An older node lacks the route. If the credentials are wrong, the next request reports it.
+        // If the credentials are wrong, the next request reports it.
         Err(
-            RequestError::InvalidResponse(..)
-            | RequestError::Rejected { .. }
+            RequestError::Rejected { .. }
             | RequestError::AccessDenied(_)
             | RequestError::Unauthenticated(_),
         ) => Ok(None),

@@ -82,7 +82,7 @@ impl Resource {
     ) -> RequestError {
         match error {
             RequestError::Rejected { status: 404, .. } => self.missing(Some(admin)),
-            other => admin.explain_older_node(other),
+            other => other,
         }
     }
 

@@ -64,7 +64,7 @@ pub(super) fn run(
         connection.admin()?,
     );
     let result = admin.post(&admin_path(&arn, "/run"), &json!({}), TIMEOUT);
-    let it: ScheduleSummary = result.map_err(|error| match admin.explain_older_node(error) {
+    let it: ScheduleSummary = result.map_err(|error| match error {
         RequestError::Rejected { status: 404, .. } => schedule.missing(None),
         error if error.is_transient() => RequestError::Other(format!(
             "{error}; the run may have taken place, which `squorum schedule show {schedule}` reports"

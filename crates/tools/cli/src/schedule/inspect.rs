@@ -88,8 +88,7 @@ pub(super) fn list(
         let after = parameter("after", &all.next);
         let path =
             format!("/schedules?account={account}&region={region}&limit={length}{filters}{after}");
-        let page = admin.get::<ScheduleList>(&path, TIMEOUT);
-        let page = page.map_err(|error| admin.explain_older_node(error))?;
+        let page = admin.get::<ScheduleList>(&path, TIMEOUT)?;
         all.schedules.extend(page.schedules);
         (all.next, all.total) = (page.next, all.total.or(page.total));
         if all.next.is_none() || all.schedules.len() >= limit {
@@ -180,7 +179,7 @@ pub(super) fn fetch(
         .get(&admin_path(arn, ""), TIMEOUT)
         .map_err(|error| match error {
             RequestError::Rejected { status: 404, .. } => schedule.missing(None),
-            error => admin.explain_older_node(error),
+            error => error,
         })
 }
 

@@ -3,8 +3,8 @@
 
 use comfy_table::{CellAlignment, Table};
 use squorum_admin_api::status::{
-    ClusterStatus, Finding, GroupCondition, GroupStatus, MembershipStatus, NodeState, NodeStatus,
-    Severity, Standing,
+    ClusterStatus, Finding, FindingKind, GroupCondition, GroupStatus, MembershipStatus, NodeState,
+    NodeStatus, Severity, Standing,
 };
 use squorum_client::output::count;
 use squorum_client::table;
@@ -47,7 +47,7 @@ fn format_with(status: &ClusterStatus, nodes: &[&NodeStatus], groups: &[&GroupSt
         text += &format!("\n{}", nodes_table(status, nodes));
     }
     if !groups.is_empty() {
-        text += &format!("\n{}", groups_table(status, groups, &names));
+        text += &format!("\n{}", groups_table(groups, &names));
     }
     text += &placement::omitted(
         status.nodes.len() - nodes.len(),
@@ -60,8 +60,8 @@ pub(crate) fn conclusion(status: &ClusterStatus) -> String {
     let condition = Condition::from(status.health);
     let label = condition.label();
     if status.nodes.is_empty() {
-        let mut codes = status.findings.iter().map(|it| it.code.as_deref());
-        return match codes.any(|code| code == Some("history-conflict")) {
+        let mut kinds = status.findings.iter().filter_map(Finding::kind);
+        return match kinds.any(|kind| kind == FindingKind::HistoryConflict) {
             true => format!("{label}: this node has stopped serving.\n"),
             false => format!("{label}: this node is still starting.\n"),
         };
@@ -98,8 +98,8 @@ pub(crate) fn dropped_notifications(status: &ClusterStatus) -> Option<&Finding> 
     let mut findings = status.findings.iter();
     findings.find(|it| {
         matches!(
-            it.code.as_deref(),
-            Some("notifications-dropped" | "schedule-runs-lost")
+            it.kind(),
+            Some(FindingKind::NotificationsDropped | FindingKind::ScheduleRunsLost)
         )
     })
 }
@@ -146,7 +146,15 @@ fn footer(status: &ClusterStatus, names: &NodeNames) -> String {
 
 fn nodes_table(status: &ClusterStatus, nodes: &[&NodeStatus]) -> String {
     let has_zones = status.nodes.iter().any(|node| node.zone.is_some());
-    let has_placement = status.placement.is_some();
+    let shard_count = status
+        .groups
+        .iter()
+        .filter(|it| it.name != METADATA_GROUP)
+        .count();
+    let has_shares = status
+        .nodes
+        .iter()
+        .any(|node| node.replica_count as usize != shard_count);
     let mut header = vec![
         "NODE",
         "STATE",
@@ -158,7 +166,7 @@ fn nodes_table(status: &ClusterStatus, nodes: &[&NodeStatus]) -> String {
         "DISK FREE",
         "CLOCK OFFSET",
     ];
-    if has_placement {
+    if has_shares {
         header.insert(6, "SHARDS");
     }
     if has_zones {
@@ -167,12 +175,7 @@ fn nodes_table(status: &ClusterStatus, nodes: &[&NodeStatus]) -> String {
     let mut table = table::plain(&header);
     let mut nodes = nodes.to_vec();
     // Compare the lengths first, so that node10 follows node9.
-    let length = |node: &NodeStatus| {
-        node.name
-            .as_ref()
-            .filter(|_| has_placement)
-            .map(String::len)
-    };
+    let length = |node: &NodeStatus| node.name.as_ref().map(String::len);
     nodes.sort_by_key(|&node| (&node.zone, length(node), &node.name));
     for node in nodes {
         let is_this_node = status.this_node.as_ref() == Some(&node.id);
@@ -181,7 +184,7 @@ fn nodes_table(status: &ClusterStatus, nodes: &[&NodeStatus]) -> String {
             .iter()
             .any(|it| it.cut_members.contains(&node.id));
         let mut row = node_row(node, is_this_node, is_cut).to_vec();
-        if has_placement {
+        if has_shares {
             row.insert(6, node.replica_count.to_string());
         }
         if has_zones {
@@ -226,7 +229,7 @@ fn node_row(node: &NodeStatus, is_this_node: bool, is_cut: bool) -> [String; 9] 
     ]
 }
 
-fn groups_table(status: &ClusterStatus, groups: &[&GroupStatus], names: &NodeNames) -> String {
+fn groups_table(groups: &[&GroupStatus], names: &NodeNames) -> String {
     let mut header = vec![
         "RAFT GROUP",
         "LEADER",
@@ -235,10 +238,13 @@ fn groups_table(status: &ClusterStatus, groups: &[&GroupStatus], names: &NodeNam
         "APPLIED INDEX",
         "LAG (ENTRIES)",
     ];
-    header.extend(status.placement.map(|_| "STATE"));
+    let has_states = groups
+        .iter()
+        .any(|it| placement::state(it, names).is_some());
+    header.extend(has_states.then_some("STATE"));
     let mut table = table::plain(&header);
     for group in groups {
-        let state = status.placement.map(|_| placement::state(group, names));
+        let state = has_states.then(|| placement::state(group, names).unwrap_or("ok".to_owned()));
         table.add_row(group_row(group, names).into_iter().chain(state));
     }
     align_right(&mut table, 3..5);
@@ -251,7 +257,7 @@ fn group_row(group: &GroupStatus, names: &NodeNames) -> [String; 6] {
     let voters = replicas.iter().filter(|replica| replica.is_voter);
     let voters = names.list(voters.map(|replica| &replica.node));
     // All other members are learners of the metadata group, and are often a few entries behind.
-    let has_many_learners = group.condition.is_some() && group.name == METADATA_GROUP;
+    let has_many_learners = group.name == METADATA_GROUP;
     let listed = replicas
         .iter()
         .filter(|it| it.is_voter || !has_many_learners);

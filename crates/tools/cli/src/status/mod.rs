@@ -228,13 +228,11 @@ fn failure_report(
             "check that the node is running and read its log, or use --admin to query another node",
         ),
     };
-    // The `health` field replaces `verdict`, but we print both for compatibility with earlier
-    // releases.
-    let (label, health, verdict) = match error {
+    let (label, health) = match error {
         RequestError::Unauthenticated(_) | RequestError::AccessDenied(_) => {
-            ("ACCESS DENIED", "access-denied", "refused")
+            ("ACCESS DENIED", "access-denied")
         }
-        _ => ("UNREACHABLE", "unreachable", "unreachable"),
+        _ => ("UNREACHABLE", "unreachable"),
     };
     let text = match arguments.format.output {
         Output::Text => {
@@ -244,7 +242,6 @@ fn failure_report(
         Output::Json => {
             let report = serde_json::json!({
                 "health": health,
-                "verdict": verdict,
                 "admin": address.to_string(),
                 "error": error.to_string(),
                 "next_step": next_step,

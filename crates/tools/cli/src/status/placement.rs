@@ -1,5 +1,4 @@
-//! Summarizes the status of a cluster that has a replication factor, so that the output stays short
-//! however large the cluster is.
+//! Summarizes the placement of the shards, so that the status stays short however large the cluster is.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +14,8 @@ use crate::node_names::NodeNames;
 /// Maximum number of rows in the table of nodes and in the table of groups.
 const ROWS_MAX: usize = 12;
 
-/// Returns the line that follows the conclusion, or an empty string if there is no placement.
+/// Returns the line that follows the conclusion. It is empty while the node is starting, and for an
+/// intact cluster of up to three members that has the default replication factor.
 pub(super) fn summary(status: &ClusterStatus) -> String {
     let Some(placement) = status.placement else {
         return String::new();
@@ -28,6 +28,9 @@ pub(super) fn summary(status: &ClusterStatus) -> String {
     let counts = counts.iter().filter(|(count, _)| *count > 0);
     let states = Vec::from_iter(counts.map(|(count, state)| format!("{count} {state}")));
     let members = status.nodes.len();
+    if states.is_empty() && members <= 3 && placement.replication_factor == 3 {
+        return String::new();
+    }
     format!(
         "{} with replication factor {}: {}.\n",
         count(placement.shard_count as usize, "shard"),
@@ -47,19 +50,17 @@ pub(super) fn summary(status: &ClusterStatus) -> String {
 
 /// Returns all nodes of a small cluster, and otherwise those that are down, joining or leaving.
 pub(super) fn notable_nodes(status: &ClusterStatus) -> Vec<&NodeStatus> {
-    select(status, &status.nodes, |node| {
-        match (node.state, node.membership) {
-            (NodeState::Unreachable, _) => Some(0),
-            (_, MembershipStatus::Joining | MembershipStatus::Leaving) => Some(1),
-            (_, MembershipStatus::Active) => None,
-        }
+    select(&status.nodes, |node| match (node.state, node.membership) {
+        (NodeState::Unreachable, _) => Some(0),
+        (_, MembershipStatus::Joining | MembershipStatus::Leaving) => Some(1),
+        (_, MembershipStatus::Active) => None,
     })
 }
 
 /// Returns all groups of a small cluster, and otherwise the metadata group and the shards that have
 /// a problem or are moving.
 pub(super) fn notable_groups(status: &ClusterStatus) -> Vec<&GroupStatus> {
-    select(status, &status.groups, |group| match group.condition {
+    select(&status.groups, |group| match group.condition {
         _ if group.name == METADATA_GROUP => Some(0),
         Some(GroupCondition::Unavailable) => Some(1),
         Some(GroupCondition::Starting) => Some(5),
@@ -71,8 +72,8 @@ pub(super) fn notable_groups(status: &ClusterStatus) -> Vec<&GroupStatus> {
 
 /// Selects the rows to show. If there are too many, only those that have a `rank` are shown, lowest
 /// rank first.
-fn select<'a, T>(status: &ClusterStatus, rows: &'a [T], rank: fn(&T) -> Option<u8>) -> Vec<&'a T> {
-    if status.placement.is_none() || rows.len() <= ROWS_MAX {
+fn select<T>(rows: &[T], rank: fn(&T) -> Option<u8>) -> Vec<&T> {
+    if rows.len() <= ROWS_MAX {
         return rows.iter().collect();
     }
     let mut ranked = Vec::from_iter(rows.iter().filter(|row| rank(row).is_some()));
@@ -121,8 +122,9 @@ pub(super) fn zones_table(status: &ClusterStatus) -> String {
     table::text(&table)
 }
 
-/// Describes the condition of a group and its current move.
-pub(super) fn state(group: &GroupStatus, names: &NodeNames) -> String {
+/// Describes the condition of a group and its current move. Returns `None` for a healthy group that
+/// is not moving.
+pub(super) fn state(group: &GroupStatus, names: &NodeNames) -> Option<String> {
     let condition = match group.condition {
         Some(GroupCondition::Unavailable) => Some("UNAVAILABLE"),
         Some(GroupCondition::UnderReplicated) => Some("under-replicated"),
@@ -131,9 +133,9 @@ pub(super) fn state(group: &GroupStatus, names: &NodeNames) -> String {
     };
     let target = group.moving_to.as_ref().map(|nodes| names.list(nodes));
     match (condition, target) {
-        (Some(condition), Some(target)) => format!("{condition}, moving to {target}"),
-        (None, Some(target)) => format!("moving to {target}"),
-        (condition, None) => condition.unwrap_or("ok").to_owned(),
+        (Some(condition), Some(target)) => Some(format!("{condition}, moving to {target}")),
+        (None, Some(target)) => Some(format!("moving to {target}")),
+        (condition, None) => condition.map(str::to_owned),
     }
 }
 
@@ -155,6 +157,7 @@ mod tests {
                 "id": id(node), "name": format!("node{node}"), "zone": format!("z{}", node % 3),
                 "address": "host:9326", "state": if node == 7 { "unreachable" } else { "alive" },
                 "replica_count": 8, "leader_count": 2, "disk_free_bytes": 1 << 30,
+                "membership": "active", "cut_members": [], "has_stop_permit": false,
             })
         });
         let groups = (0..=130).map(|group: usize| {
@@ -163,11 +166,11 @@ mod tests {
                 "name": group.checked_sub(1).map_or("meta".to_owned(), |it| format!("shard-{it}")),
                 "leader": id(0), "term": 1, "replicas": ([0, 2, if group == 130 { 7 } else { 1 }].map(replica)),
                 "condition": if group == 130 { "under-replicated" } else { "healthy" },
-                "moving_to": (group == 130).then(|| [0, 2, 4].map(id)),
+                "is_stalled": false, "moving_to": (group == 130).then(|| [0, 2, 4].map(id)),
             })
         });
         let status = json!({
-            "version": "1", "health": "degraded", "findings": [], "this_node": id(0),
+            "version": "1", "health": "degraded", "findings": [], "waiting": [], "this_node": id(0),
             "nodes": Vec::from_iter(nodes), "groups": Vec::from_iter(groups),
             "placement": {
                 "replication_factor": 3, "is_paused": false, "shard_count": 130,
@@ -185,10 +188,11 @@ mod tests {
             placement.under_replicated_shards,
             placement.moves_in_progress,
         ) = (0, 0);
-        status.nodes.truncate(3);
+        placement.replication_factor = 5;
+        status.nodes.truncate(5);
         assert!(summary(&status).contains("all fully replicated"));
-        status.nodes.truncate(2);
-        assert!(summary(&status).contains("each has only 2 replicas"));
+        status.nodes.truncate(3);
+        assert!(summary(&status).contains("each has only 3 replicas"));
     }
 
     #[test]

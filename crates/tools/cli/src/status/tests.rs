@@ -11,34 +11,41 @@ use crate::node_names::NodeNames;
 
 pub(crate) const IDS: [&str; 3] = ["a100000000000000", "b200000000000000", "c300000000000000"];
 
-fn node(index: usize, last_heard_ms: u64) -> Value {
+fn node(index: usize, last_seen_ms: u64) -> Value {
     json!({
         "id": IDS[index], "name": format!("node{}", index + 1), "address": format!("host{}:9326", index + 1),
-        "state": "alive", "membership": "active", "last_heard_ms": last_heard_ms, "version": "0.1.0",
-        "leads": 1, "disk_free_bytes": 75_u64 << 30, "clock_offset_ms": index as i64 - 1,
+        "state": "alive", "membership": "active", "last_seen_ms": last_seen_ms, "version": "0.5.0",
+        "replica_count": 1, "cut_members": [], "has_stop_permit": false,
+        "leader_count": 1, "disk_free_bytes": 75_u64 << 30, "clock_offset_ms": index as i64 - 1,
     })
 }
 
 fn group(name: &str, leader: usize, lags: [u64; 3]) -> Value {
     let replicas = lags.iter().zip(IDS).map(|(lag, node)| {
-        json!({"node": node, "votes": true, "applied": 1_000 - lag, "lag_entries": lag})
+        json!({"node": node, "is_voter": true, "applied_index": 1_000 - lag, "lag_entries": lag})
     });
-    json!({"name": name, "leader": IDS[leader], "term": 4, "replicas": Vec::from_iter(replicas)})
+    json!({
+        "name": name, "leader": IDS[leader], "term": 4, "replicas": Vec::from_iter(replicas),
+        "is_stalled": false, "condition": "healthy",
+    })
 }
 
 fn finding(severity: &str, what: &str, why: &str, next_step: &str) -> Finding {
-    let finding = json!({"severity": severity, "what": what, "why": why, "next_step": next_step});
+    let finding = json!({"code": "any", "severity": severity, "what": what, "why": why, "next_step": next_step});
     serde_json::from_value(finding).unwrap()
 }
 
-/// Returns the status of a healthy cluster. The JSON deliberately uses the format of version 0.2.0,
-/// to check that we can still parse it.
+/// Returns the status of a healthy cluster.
 pub(crate) fn healthy() -> ClusterStatus {
     let status = json!({
-        "cluster_id": "0123456789abcdef0123456789abcdef", "this_node": IDS[0], "version": "0.1.0",
-        "feature_level": 2, "verdict": "well", "nodes": [node(0, 0), node(1, 87), node(2, 1_250)],
+        "cluster_id": "0123456789abcdef0123456789abcdef", "this_node": IDS[0], "version": "0.5.0",
+        "feature_level": 18, "health": "healthy", "nodes": [node(0, 0), node(1, 87), node(2, 1_250)],
         "waiting": [], "groups": [group("meta", 0, [0; 3]), group("shard-0", 1, [0, 0, 12])],
         "findings": [],
+        "placement": {
+            "replication_factor": 3, "is_paused": false, "shard_count": 1,
+            "under_replicated_shards": 0, "unavailable_shards": 0, "moves_in_progress": 0,
+        },
     });
     serde_json::from_value(status).unwrap()
 }
@@ -49,15 +56,15 @@ fn a_healthy_cluster_is_shown_with_its_conclusion_first() {
 HEALTHY: 3 of 3 nodes are up and every shard has a leader.
 
  NODE   STATE  ID                ADDRESS     VERSION  LAST SEEN  GROUPS LED  DISK FREE  CLOCK OFFSET
- node1  up     a100000000000000  host1:9326  0.1.0    this node           1   75.0 GiB         -1 ms
- node2  up     b200000000000000  host2:9326  0.1.0    87 ms ago           1   75.0 GiB         +0 ms
- node3  up     c300000000000000  host3:9326  0.1.0    1.2 s ago           1   75.0 GiB         +1 ms
+ node1  up     a100000000000000  host1:9326  0.5.0    this node           1   75.0 GiB         -1 ms
+ node2  up     b200000000000000  host2:9326  0.5.0    87 ms ago           1   75.0 GiB         +0 ms
+ node3  up     c300000000000000  host3:9326  0.5.0    1.2 s ago           1   75.0 GiB         +1 ms
 
  RAFT GROUP  LEADER  VOTERS               TERM  APPLIED INDEX  LAG (ENTRIES)
  meta        node1   node1, node2, node3     4           1000  none
  shard-0     node2   node1, node2, node3     4           1000  node3: 12
 
-Cluster 0123456789abcdef0123456789abcdef, feature level 2. Reported by node1 (version 0.1.0).
+Cluster 0123456789abcdef0123456789abcdef, feature level 18. Reported by node1 (version 0.5.0).
 ";
     assert_eq!(cluster_table::format(&healthy()), expected);
 }
@@ -96,7 +103,7 @@ Note: a note.
  NODE ";
     let text = cluster_table::format(&status);
     assert!(text.starts_with(expected), "{text}");
-    let row = " node3  UNREACHABLE  c300000000000000  host3:9326  0.1.0    12 min ago";
+    let row = " node3  UNREACHABLE  c300000000000000  host3:9326  0.5.0    12 min ago";
     assert!(text.contains(row), "{text}");
 }
 
@@ -176,7 +183,7 @@ fn a_node_without_a_valid_response_is_unreachable() {
         assert!(text.contains("http://127.0.0.1:"), "{text}");
         assert!(text.contains("Next step: "), "{text}");
         let json: Value = serde_json::from_str(&report_for(response, Output::Json).0).unwrap();
-        assert_eq!([&json["health"], &json["verdict"]], ["unreachable"; 2]);
+        assert_eq!(json["health"], "unreachable");
     }
 }
 
@@ -196,10 +203,7 @@ fn a_denied_request_is_reported_with_advice() {
     let reason = "The security token included in the request is invalid.";
     let (text, _) = report_for(&http("403 Forbidden", reason), Output::Json);
     let json: Value = serde_json::from_str(&text).unwrap();
-    assert_eq!(
-        [&json["health"], &json["verdict"], &json["error"]],
-        ["access-denied", "refused", reason]
-    );
+    assert_eq!([&json["health"], &json["error"]], ["access-denied", reason]);
 }
 
 #[test]

@@ -62,7 +62,7 @@ pub(super) fn lines(snapshot: &Snapshot, stale: Option<(&RequestError, Duration)
         ));
     }
     if let Some(list) = &snapshot.queues {
-        lines.extend(totals(list, snapshot.has_totals));
+        lines.extend(totals(list));
         let gaps = uncounted_shards(&list.uncounted_shards);
         lines.extend(gaps.lines().map(|text| line(Tone::Warning, text)));
         let stale =
@@ -104,21 +104,19 @@ fn health(status: &ClusterStatus) -> Vec<Line> {
         .collect()
 }
 
-fn totals(list: &QueueList, has_totals: bool) -> Vec<Line> {
+fn totals(list: &QueueList) -> Vec<Line> {
     let (queues, problems, totals) = (list.queue_count, list.problem_count, &list.totals);
-    let mut texts = vec![format!(
-        "Queues:      {queues} in total, {problems} with a problem"
-    )];
-    if has_totals {
-        texts.push(format!(
+    let texts = [
+        format!("Queues:      {queues} in total, {problems} with a problem"),
+        format!(
             "Messages:    {} visible, {} in flight, {} delayed",
             totals.visible, totals.in_flight, totals.delayed
-        ));
-        texts.push(format!(
+        ),
+        format!(
             "Per minute:  {} sent, {} received, {} deleted",
             totals.sent_last_minute, totals.received_last_minute, totals.deleted_last_minute
-        ));
-    }
+        ),
+    ];
     texts.iter().map(|text| line(Tone::Plain, text)).collect()
 }
 
@@ -143,10 +141,7 @@ fn queues(list: &QueueList) -> Vec<Line> {
     for column in table.column_iter_mut().skip(2) {
         column.set_cell_alignment(CellAlignment::Right);
     }
-    let severity = |queue: &QueueSummary| {
-        let reported = queue.problems.first().map(|it| it.severity);
-        reported.or(queue.problem.map(|it| it.severity()))
-    };
+    let severity = |queue: &QueueSummary| queue.problems.first().map(|it| it.severity);
     let tone = |queue: &QueueSummary| match severity(queue) {
         None => Tone::Plain,
         Some(ProblemSeverity::Warning) => Tone::Warning,

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use serde::Serialize;
-use serde_json::Value;
 use squorum_admin_api::queues::{Order, QueueList, QueueSummary};
 use squorum_admin_api::status::ClusterStatus;
 use squorum_client::RequestError;
@@ -21,9 +20,6 @@ pub(super) struct Snapshot {
     pub(super) queues: Option<QueueList>,
     /// The reason that one of the two parts is missing.
     pub(super) error: Option<String>,
-    /// Older nodes do not report totals.
-    #[serde(skip)]
-    pub(super) has_totals: bool,
     #[serde(skip)]
     pub(super) order: Order,
 }
@@ -46,9 +42,8 @@ impl Snapshot {
         let error = status.as_ref().err().or(queues.as_ref().err());
         Ok(Snapshot {
             error: error.map(ToString::to_string),
-            has_totals: queues.as_ref().is_ok_and(|(_, has_totals)| *has_totals),
             status: status.ok(),
-            queues: queues.ok().map(|(list, _)| list),
+            queues: queues.ok(),
             order,
         })
     }
@@ -59,26 +54,22 @@ fn worst_and_busiest(
     admin: &AdminClient,
     order: Order,
     limit: u16,
-) -> Result<(QueueList, bool), RequestError> {
-    let (mut all, has_totals) = list(admin, order, limit)?;
+) -> Result<QueueList, RequestError> {
+    let mut all = list(admin, order, limit)?;
     let is_healthy = |queue: &QueueSummary| queue.problem.is_none();
     if order == Order::Problem && all.queues.iter().any(is_healthy) {
         all.queues.retain(|queue| !is_healthy(queue));
-        let (mut busiest, _) = list(admin, Order::Traffic, limit)?;
+        let mut busiest = list(admin, Order::Traffic, limit)?;
         let key = |it: &QueueSummary| (it.account.clone(), it.region.clone(), it.name.clone());
         let listed = Vec::from_iter(all.queues.iter().map(key));
         busiest.queues.retain(|it| !listed.contains(&key(it)));
         all.queues.extend(busiest.queues);
         all.queues.truncate(limit.into());
     }
-    Ok((all, has_totals))
+    Ok(all)
 }
 
-fn list(admin: &AdminClient, order: Order, limit: u16) -> Result<(QueueList, bool), RequestError> {
+fn list(admin: &AdminClient, order: Order, limit: u16) -> Result<QueueList, RequestError> {
     let path = format!("/queues?order={}&limit={limit}", order.parameter());
-    let document: Value = admin.get(&path, TIMEOUT)?;
-    let has_totals = document.get("totals").is_some();
-    let mut list: QueueList = serde_json::from_value(document).map_err(RequestError::other)?;
-    list.queues.iter_mut().for_each(QueueSummary::upgrade);
-    Ok((list, has_totals))
+    admin.get(&path, TIMEOUT)
 }

@@ -181,7 +181,7 @@ fn queues_table(topic: &TopicDetails, shorten: &impl Fn(&str) -> String) -> Opti
         .filter(|it| it.delivery.is_none())
     {
         table.add_row([
-            shorten(&subscription.queue).as_str(),
+            shorten(&subscription.endpoint).as_str(),
             if subscription.raw { "raw" } else { "enveloped" },
             subscription.filter_scope.as_deref().unwrap_or("-"),
             &dead_letter_queue(subscription, shorten),

@@ -131,7 +131,7 @@ fn find_matches(
     let matches = admin.post(&topic.path("/match"), &request, TIMEOUT);
     matches.map_err(|error| match error {
         RequestError::Rejected { status: 404, .. } => topic.missing(None),
-        other => admin.explain_older_node(other),
+        other => other,
     })
 }
 

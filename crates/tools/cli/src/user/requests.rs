@@ -36,8 +36,8 @@ pub(super) enum IamError {
     )]
     NoCredentials,
     #[error(
-        "the admin port does not serve the IAM API, because the node runs with --console off or is \
-         an older version; use --endpoint-url with the URL of the SQS port"
+        "the admin port does not serve the IAM API, because the node runs with --console off; \
+         use --endpoint-url with the URL of the SQS port"
     )]
     NotOnAdminPort,
     #[error(transparent)]

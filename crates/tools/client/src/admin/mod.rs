@@ -24,8 +24,6 @@ use crate::transport::{NodeResponse, TIMEOUT, TlsArguments, exchange, while_thro
 use crate::{Address, RequestError};
 
 const SQS_PORT_DEFAULT: u16 = 9324;
-/// The description of a 404 response without a body, which a node sends for an unknown route.
-const UNKNOWN_ROUTE: &str = "HTTP status 404";
 
 /// A client for one node's admin port.
 #[derive(Clone, Debug)]
@@ -87,32 +85,6 @@ impl AdminClient {
 
     pub fn session(&self) -> Result<Session, RequestError> {
         self.get("/session", TIMEOUT)
-    }
-
-    /// Replaces the error for a route or parameter that the node does not know, because it is an
-    /// older version. The oldest versions, which lack `GET /session`, report this in other ways.
-    pub fn explain_older_node(&self, error: RequestError) -> RequestError {
-        let is_older = || {
-            self.get_raw("/session", TIMEOUT)
-                .is_ok_and(|it| it.status == 404)
-        };
-        match error {
-            RequestError::InvalidResponse(_, reason) if reason == UNKNOWN_ROUTE => {
-                RequestError::OlderNode
-            }
-            RequestError::Rejected {
-                status: 400,
-                message,
-            } if message.contains("unknown parameter") || message.contains("unknown field") => {
-                RequestError::OlderNode
-            }
-            RequestError::InvalidResponse(..) | RequestError::Rejected { status: 400, .. }
-                if is_older() =>
-            {
-                RequestError::OlderNode
-            }
-            other => other,
-        }
     }
 
     /// Returns a client that authenticates with the owner token in `--data-dir`.
@@ -184,12 +156,15 @@ impl AdminClient {
             return Ok(response.body);
         }
         let (status, message) = (response.status, response.text().trim().to_owned());
-        Err(match message.is_empty() {
-            true => RequestError::InvalidResponse(
-                self.address().clone(),
-                format!("HTTP status {status}"),
-            ),
-            false => RequestError::Rejected { status, message },
+        let (address, status_text) = (self.address().clone(), format!("HTTP status {status}"));
+        Err(match (status, &*message) {
+            // Only the response to an unknown route has no body.
+            (404, "") => RequestError::UnknownRequest(address, status_text),
+            (400, text) if text.contains("unknown parameter") || text.contains("unknown field") => {
+                RequestError::UnknownRequest(address, message)
+            }
+            (_, "") => RequestError::InvalidResponse(address, status_text),
+            _ => RequestError::Rejected { status, message },
         })
     }
 
@@ -334,6 +309,19 @@ mod tests {
     }
 
     #[test]
+    fn an_unknown_route_or_parameter_suggests_an_older_version() {
+        for (status, body) in [
+            ("404 Not Found", ""),
+            ("400 Bad Request", "unknown field `a`"),
+        ] {
+            let (admin, server) = serve(&[&http(status, body)]);
+            let error = failure(&admin, Duration::from_secs(60)).to_string();
+            assert!(error.contains("older version"), "{error}");
+            server.join().unwrap();
+        }
+    }
+
+    #[test]
     fn a_request_to_a_hung_node_times_out() {
         // Simulate a suspended process. The kernel accepts the connection, but nothing ever
         // responds.
@@ -361,7 +349,7 @@ mod tests {
 
         let (admin, server) = serve(&[
             "HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\nhalf",
-            &http("404 Not Found", ""),
+            &http("502 Bad Gateway", ""),
             "",
         ]);
         for _ in 0..2 {

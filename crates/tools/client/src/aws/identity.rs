@@ -13,8 +13,6 @@ use super::{CallError, addresses};
 use crate::Address;
 use crate::credentials::{CredentialsError, Signer};
 
-/// The log target of the failover client, which released versions of `squorum function run` use.
-pub(super) const LOG_TARGET: &str = "squorum_function_runner::sqs::client";
 /// Time between checks of the credentials, which are renewed a minute before they expire.
 const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 /// The access key of a user who has no credentials. Emulators need a signature to find the service
@@ -75,7 +73,7 @@ impl Identity {
                     let signer = match (loaded, checked.take()) {
                         (Err(error), Some((previous, _))) => {
                             let error = error.to_string();
-                            tracing::warn!(target: LOG_TARGET, error, "could not renew the credentials");
+                            tracing::warn!(error, "could not renew the credentials");
                             previous
                         }
                         (loaded, _) => loaded?,

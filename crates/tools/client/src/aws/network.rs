@@ -14,7 +14,7 @@ use squorum_types::Region;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
-use super::identity::{Identity, LOG_TARGET, Profile};
+use super::identity::{Identity, Profile};
 use super::pool::{Node, Pool};
 use super::{CallError, Client, Service, Transport, addresses, error};
 use crate::Address;
@@ -276,7 +276,7 @@ impl Network {
             Err(error) => error.node_failure()?,
         };
         let address = node.socket.map(tracing::field::display);
-        tracing::debug!(target: LOG_TARGET, address, reason, "a request to a node failed");
+        tracing::debug!(address, reason, "a request to a node failed");
         self.pool.avoid(node);
         Some(format!("{}: {reason}", node.endpoint))
     }

@@ -108,14 +108,6 @@ impl ConnectionArguments {
         Ok(self.client(address))
     }
 
-    /// See [`AdminClient::explain_older_node`].
-    pub fn explain_older_node(&self, error: RequestError) -> RequestError {
-        match self.verified_admin.get() {
-            Some(admin) => admin.explain_older_node(error),
-            None => error,
-        }
-    }
-
     /// Returns the admin ports that the flag lists, without consulting the variables.
     pub fn admin_flags(&self) -> &[Address] {
         &self.admin

@@ -94,11 +94,6 @@ impl<'a> Cluster<'a> {
 
 fn explain(error: RequestError) -> RepositoryError {
     match error {
-        RequestError::InvalidResponse(address, reason) if reason == "HTTP status 404" => {
-            RepositoryError::other(format!(
-                "{address} runs a version of Squorum that does not support backups"
-            ))
-        }
         error if error.to_string().contains(DAMAGED_REPLICA) => {
             // Give the node time to stop, so that the next moment does not include it.
             std::thread::sleep(QUIET_PERIOD);

@@ -111,14 +111,9 @@ pub(super) fn run(arguments: &CreateArguments, s3: &S3Arguments) -> Result<Creat
     };
     let created = write(arguments, s3, &mut source, &bar);
     let created = created.inspect_err(|_| source.abandon())?;
-    let not_recorded = "the metric squorum_backup_age_seconds was not updated";
-    let warning = match source.complete() {
-        Ok(BackupEnded { is_recorded: true }) => None,
-        Ok(_) => Some(format!(
-            "{not_recorded}, because the upgrade has not been finished"
-        )),
-        Err(error) => Some(format!("{not_recorded}: {error}")),
-    };
+    let warning = source.complete().err();
+    let warning = warning
+        .map(|error| format!("the metric squorum_backup_age_seconds was not updated: {error}"));
     Ok(CreateReport {
         backup: Summary::new(&created.id, &created.manifest),
         written_bytes: created.written_bytes,
