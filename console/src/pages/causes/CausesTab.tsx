@@ -1,7 +1,6 @@
 import type { QueueSummary } from "../../api/types";
 import { clock, count, plural } from "../../lib/format";
 import type { Resource } from "../../lib/resource";
-import { queueHref } from "../../lib/routes";
 import { Button } from "../../ui/Button";
 import { ErrorNotice } from "../../ui/Dialog";
 import { Failure, Panel, Skeleton } from "../../ui/Panel";
@@ -10,16 +9,7 @@ import { reloadMessages } from "../messages/useSearch";
 import { CauseTable } from "./CauseTable";
 import { type Scan, useCauses } from "./useCauses";
 
-function Nothing({ queue, scan, onRetry }: { queue: Resource; scan: Scan; onRetry: () => void }) {
-  if (scan.error?.status === 404)
-    return (
-      <Empty icon="info" title="This node cannot group dead letters">
-        <p>It runs a version that does not record their causes.</p>
-        <a class="button" href={queueHref(queue, "messages")}>
-          View the messages
-        </a>
-      </Empty>
-    );
+function Nothing({ scan, onRetry }: { scan: Scan; onRetry: () => void }) {
   if (scan.error) return <Failure error={scan.error} onRetry={onRetry} />;
   if (scan.isRunning) return <Skeleton />;
   if (!scan.isComplete || scan.unreadable) return <Empty icon="search" title="No causes were found" />;
@@ -65,7 +55,7 @@ export function CausesTab({ queue, summary }: { queue: Resource; summary?: Queue
         {hasRows ? (
           <CauseTable queue={queue} groups={groups} depth={depth} />
         ) : (
-          <Nothing queue={queue} scan={scan} onRetry={more} />
+          <Nothing scan={scan} onRetry={more} />
         )}
         {hasRows && error && (
           <div class="panel-body">

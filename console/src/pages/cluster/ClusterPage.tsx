@@ -14,7 +14,7 @@ import { lastScrubMs } from "./status";
 const RENEW_SOON_MS = 30 * 86_400_000;
 
 function Certificates({ status }: { status: ClusterStatus }) {
-  const certificates = status.certificates ?? [];
+  const { certificates } = status;
   if (certificates.length === 0)
     return (
       <Empty icon="unlock" title="No certificates">
@@ -74,11 +74,11 @@ export function ClusterPage({ status }: { status: Polled<ClusterStatus> }) {
         <Loaded source={status}>{(data) => <Nodes status={data} />}</Loaded>
       </Panel>
       {status.data && (
-        <div class={status.data.placement ? "stack" : "split"}>
+        <div class="stack">
           <Panel title="Raft groups" source={status}>
             <Groups status={status.data} />
           </Panel>
-          <div class={status.data.placement ? "split" : "stack"}>
+          <div class="split">
             <Panel title="Details" source={status}>
               <Details status={status.data} />
             </Panel>

@@ -31,7 +31,9 @@ export function Groups({ status }: { status: ClusterStatus }) {
       </Badge>
     );
   };
-  const placed: Column<GroupStatus>[] = [
+  const columns: Column<GroupStatus>[] = [
+    { title: "Group", class: "nowrap", cell: (group) => <b>{group.name}</b> },
+    { title: "Leader", cell: leaderOf },
     {
       title: "Voters",
       class: "wide",
@@ -52,13 +54,8 @@ export function Groups({ status }: { status: ClusterStatus }) {
         </>
       ),
     },
-  ];
-  const columns: Column<GroupStatus>[] = [
-    { title: "Group", class: "nowrap", cell: (group) => <b>{group.name}</b> },
-    { title: "Leader", cell: leaderOf },
-    ...(status.placement ? placed : []),
     { title: "Term", class: "number wide", cell: (group) => count(group.term) },
-    { title: "Replicas", class: status.placement ? "wide" : "half", cell: lags },
+    { title: "Replicas", class: "wide", cell: lags },
   ];
   return (
     <PagedTable

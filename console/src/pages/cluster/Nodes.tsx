@@ -53,11 +53,6 @@ export function Nodes({ status }: { status: ClusterStatus }) {
     class: "wide",
     cell: (node) => <Text value={node.zone ?? NONE} />,
   };
-  const shards: Column<NodeStatus> = {
-    title: "Shards",
-    class: "number wide",
-    cell: (node) => <Count value={node.replica_count} />,
-  };
   const columns: Column<NodeStatus>[] = [
     {
       title: "Node",
@@ -83,7 +78,7 @@ export function Nodes({ status }: { status: ClusterStatus }) {
       ),
     },
     { title: "Version", class: "wide", cell: (node) => <Text value={node.version ?? NONE} /> },
-    ...(status.placement ? [shards] : []),
+    { title: "Shards", class: "number wide", cell: (node) => <Count value={node.replica_count} /> },
     {
       title: "Leads",
       class: "number wide",

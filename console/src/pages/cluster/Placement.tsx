@@ -1,5 +1,5 @@
 import type { ClusterStatus } from "../../api/types";
-import { bytes, count, NONE } from "../../lib/format";
+import { bytes, count, NONE, plural } from "../../lib/format";
 import type { Polled } from "../../lib/poll";
 import { Panel } from "../../ui/Panel";
 import { Badge, Count, Stats } from "../../ui/parts";
@@ -27,13 +27,18 @@ const ZONE_COLUMNS: Column<Zone>[] = [
   },
 ];
 
-/** Summarizes the shards and zones of a cluster that has a replication factor. */
+/** Summarizes the shards and zones of the cluster. A starting node has no placement to report. */
 export function Placement({ source }: { source: Polled<ClusterStatus> }) {
   const status = source.data;
   if (!status?.placement) return null;
   const { placement } = status;
   const rows = zones(status);
-  const note = placement.is_paused && <Badge tone="warning">Rebalancing is paused</Badge>;
+  const members = status.nodes.length;
+  const note = placement.is_paused ? (
+    <Badge tone="warning">Rebalancing is paused</Badge>
+  ) : (
+    members < placement.replication_factor && `each shard has only ${plural(members, "replica")}`
+  );
   return (
     <Panel title="Placement" source={source} note={note}>
       <Stats

@@ -74,7 +74,7 @@ test("a replica is behind if it is not current, whatever the number of entries",
   assert.deepEqual(notes(replica("3", { is_current: null })), ["node3: unreachable"]);
 });
 
-test("with a replication factor, partial failures are listed before healthy rows", () => {
+test("partial failures are listed before healthy rows", () => {
   const status = cluster(
     [
       node("1"),

@@ -91,24 +91,22 @@ export function replicaNotes(status: ClusterStatus, { name, replicas }: GroupSta
     if (isCurrent) return "current";
     return lag ? `${count(lag)} behind` : "behind";
   };
-  // With a replication factor, all other members are permanent learners of the metadata group.
-  const relevant = status.placement && name === "meta" ? replicas.filter((it) => it.is_voter) : replicas;
+  // All other members are permanent learners of the metadata group.
+  const relevant = name === "meta" ? replicas.filter((it) => it.is_voter) : replicas;
   return relevant
     .filter((it) => !it.is_voter || stateOf(it) !== "current")
     .map((it) => `${nodeNames(status, [it.node])}${it.is_voter ? "" : " (learner)"}: ${stateOf(it)}`);
 }
 
-/** Sorts by name. With a replication factor, the nodes that need attention come first. */
+/** Sorts by name, with the nodes that need attention first. */
 export function sortedNodes(status: ClusterStatus): NodeStatus[] {
   const rank = (node: NodeStatus) =>
     node.state !== "alive" ? 0 : nodeState(node)[1] !== "good" || nodeNotes(status, node).length ? 1 : 2;
-  return status.nodes.toSorted(
-    (a, b) => (status.placement ? rank(a) - rank(b) : 0) || compareNames(a.name ?? a.id, b.name ?? b.id),
-  );
+  return status.nodes.toSorted((a, b) => rank(a) - rank(b) || compareNames(a.name ?? a.id, b.name ?? b.id));
 }
 
-/** With a replication factor, the groups that have a problem or are moving come first. */
-export function sortedGroups({ groups, placement }: ClusterStatus): GroupStatus[] {
+/** Lists the groups that have a problem or are moving first. */
+export function sortedGroups({ groups }: ClusterStatus): GroupStatus[] {
   const rank = ({ condition, leader, replicas, moving_to: target }: GroupStatus) =>
     [
       condition === "unavailable",
@@ -118,7 +116,7 @@ export function sortedGroups({ groups, placement }: ClusterStatus): GroupStatus[
       target != null,
       true,
     ].indexOf(true);
-  return placement ? groups.toSorted((a, b) => rank(a) - rank(b)) : groups;
+  return groups.toSorted((a, b) => rank(a) - rank(b));
 }
 
 export interface Zone {

@@ -4,7 +4,7 @@ import { capitalize, dateTime, duration } from "../../lib/format";
 import { Icon } from "../../ui/Icon";
 import { ArnLink, Badge } from "../../ui/parts";
 import { Text } from "../../ui/Text";
-import { type Incident, isCritical, kindOf } from "./incidents";
+import { type Incident, isCritical } from "./incidents";
 import { Problem } from "./Problem";
 import { Steps, stepsOf } from "./steps";
 
@@ -15,8 +15,8 @@ export function IncidentRow({ incident }: { incident: Incident }) {
   const tone = isCritical(incident) ? "critical" : "warning";
   const sinceMs = Math.min(...incident.map(({ since_ms }) => since_ms));
   // Dead letters record what failed, so they are the quickest way to the cause of the other problems.
-  const held = incident.find((problem) => kindOf(problem) === "holds-dead-letters");
-  const first = kindOf(worst) === "paused" ? worst : (held ?? worst);
+  const held = incident.find((problem) => problem.kind === "holds-dead-letters");
+  const first = worst.kind === "paused" ? worst : (held ?? worst);
   const [step] = [first, ...incident].flatMap(stepsOf);
   return (
     <li class="incident">
@@ -52,7 +52,7 @@ export function IncidentRow({ incident }: { incident: Incident }) {
         <ul>
           {incident.map((problem) => (
             <Problem
-              key={problem.resource + kindOf(problem)}
+              key={problem.resource + problem.kind}
               problem={problem}
               steps={stepsOf(problem).filter(({ label }) => label !== step?.label)}
             />

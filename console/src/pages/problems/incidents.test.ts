@@ -6,8 +6,8 @@ import { mergeProblems } from "./incidents";
 /** Takes and returns problems in the form "RESOURCE KIND [DEAD_LETTER_QUEUE]". */
 function merge(...lines: string[]): string[][] {
   const problems = lines.map((title) => {
-    const [resource, problem, dead_letter_queue] = title.split(" ");
-    return { resource, problem, dead_letter_queue, title } as ResourceProblem;
+    const [resource, kind, dead_letter_queue] = title.split(" ");
+    return { resource, kind, dead_letter_queue, title } as ResourceProblem;
   });
   return mergeProblems(problems).map((incident) => incident.map(({ title }) => title));
 }

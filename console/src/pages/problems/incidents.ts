@@ -8,9 +8,6 @@ export type Incident = [ResourceProblem, ...ResourceProblem[]];
 /** The problems that fill the resource's dead-letter queue. */
 const SOURCES_OF_DEAD_LETTERS = ["dead-letters", "failing-function", "failing-subscription"];
 
-/** Older nodes omit `kind`. */
-export const kindOf = ({ kind, problem }: ResourceProblem) => kind || problem;
-
 /** Returns a queue's problems in the form in which `/problems` lists them. */
 export function problemsOf(queue: QueueSummary): ResourceProblem[] {
   const { dead_letter_queue: name } = queue;
@@ -18,7 +15,7 @@ export function problemsOf(queue: QueueSummary): ResourceProblem[] {
     resource: arnOf("sqs", queue),
     dead_letter_queue: name && arnOf("sqs", { ...queue, name }),
   };
-  return (queue.problems ?? []).map((problem) => ({ ...problem, ...links }));
+  return queue.problems.map((problem) => ({ ...problem, ...links }));
 }
 
 /**
@@ -30,7 +27,7 @@ export function mergeProblems(problems: ResourceProblem[]): Incident[] {
   const sources = new Map<string, string>();
   for (const problem of problems) {
     const target = problem.dead_letter_queue;
-    if (target && !sources.has(target) && SOURCES_OF_DEAD_LETTERS.includes(kindOf(problem)))
+    if (target && !sources.has(target) && SOURCES_OF_DEAD_LETTERS.includes(problem.kind))
       sources.set(target, problem.resource);
   }
   const incidents = new Map<string, Incident>();

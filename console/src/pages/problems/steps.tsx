@@ -11,7 +11,6 @@ import { notify } from "../../ui/Toasts";
 import { ControlsDialog } from "../controls/ControlsDialog";
 import { ResumeDialog } from "../controls/pause";
 import { toControl, toResume } from "../controls/save";
-import { kindOf } from "./incidents";
 
 export type Step = { label: string; needs?: Need } & ({ href: string } | { dialog: VNode; icon: IconName });
 
@@ -27,7 +26,7 @@ export function causesIn(deadLetterQueue?: string | null): Step[] {
 export function stepsOf(problem: ResourceProblem): Step[] {
   const resource = parseArn(problem.resource);
   if (resource.service === "sns") return [{ label: "View the topic", href: topicHref(resource) }];
-  const kind = kindOf(problem);
+  const { kind } = problem;
   if (resource.service === "scheduler") {
     const outcome = kind === "waiting-schedules" ? "" : "failing";
     return [{ label: "View the schedules", href: scheduleGroupHref(resource, { outcome }) }];

@@ -10,7 +10,7 @@ import { type Column, Table } from "../../ui/Table";
 import { Text } from "../../ui/Text";
 import { FlowPanel } from "../flow/FlowPanel";
 import { flowOfQueue } from "../flow/graph";
-import { kindOf, problemsOf } from "../problems/incidents";
+import { problemsOf } from "../problems/incidents";
 import { Problem } from "../problems/Problem";
 import { stepsOf } from "../problems/steps";
 
@@ -66,7 +66,7 @@ export function OverviewTab({ queue, source }: { queue: Resource; source: Polled
     );
   const show = (format: (summary: QueueSummary) => string) => (summary ? format(summary) : NONE);
   // The banner above the tabs already reports a pause.
-  const problems = summary ? problemsOf(summary).filter((problem) => kindOf(problem) !== "paused") : [];
+  const problems = summary ? problemsOf(summary).filter((problem) => problem.kind !== "paused") : [];
   const limit = (name: string) => summary?.controls?.[name] && `of ${count(Number(summary.controls[name]))}`;
   return (
     <>
@@ -75,7 +75,7 @@ export function OverviewTab({ queue, source }: { queue: Resource; source: Polled
           <h2 class="unseen">Problems</h2>
           <ul>
             {problems.map((problem) => (
-              <Problem key={kindOf(problem)} problem={problem} steps={stepsOf(problem)} isOwnPage />
+              <Problem key={problem.kind} problem={problem} steps={stepsOf(problem)} isOwnPage />
             ))}
           </ul>
         </section>
