@@ -5,7 +5,7 @@
 
 use squorum_proto::identity::{AccessKey, ClusterKey, EncryptionRecord, EncryptionStart};
 use squorum_records::{Record, RecordError, RecordKey, Records};
-use squorum_types::{Feature, Timestamp};
+use squorum_types::Timestamp;
 
 use crate::key_purpose::KeyPurpose;
 
@@ -35,7 +35,6 @@ pub fn with_master_key(
     previous: Option<&Record<EncryptionRecord>>,
     master_key: &str,
     now: Timestamp,
-    feature_level: u32,
 ) -> Record<EncryptionRecord> {
     let mut value = EncryptionRecord {
         master_key: master_key.to_owned(),
@@ -43,7 +42,6 @@ pub fn with_master_key(
         ..EncryptionRecord::default()
     };
     match previous {
-        _ if !Feature::ExposureTracking.is_enabled_at(feature_level) => {}
         None => value.set_start(EncryptionStart::Later),
         Some(previous) => {
             value.start = previous.value.start;
@@ -126,12 +124,10 @@ mod tests {
 
     #[test]
     fn an_unflagged_key_must_be_newer_by_revision_and_by_time() {
-        let first = stored(10, with_master_key(None, "one", Timestamp(100), 4));
-        let second = stored(20, with_master_key(Some(&first), "two", Timestamp(200), 6));
-        let third = stored(
-            30,
-            with_master_key(Some(&second), "three", Timestamp(300), 6),
-        );
+        let mut first = stored(10, with_master_key(None, "one", Timestamp(100)));
+        first.value.set_start(EncryptionStart::Unknown);
+        let second = stored(20, with_master_key(Some(&first), "two", Timestamp(200)));
+        let third = stored(30, with_master_key(Some(&second), "three", Timestamp(300)));
         for encryption in [&first, &second, &third] {
             let exposure = |at_ms, revision| {
                 access_key_exposure(Some(encryption), &created_at(at_ms), revision)
@@ -144,8 +140,8 @@ mod tests {
 
     #[test]
     fn only_the_flag_is_used_if_encryption_began_at_level_6() {
-        let first = stored(10, with_master_key(None, "one", Timestamp(100), 6));
-        let encryption = stored(20, with_master_key(Some(&first), "two", Timestamp(200), 6));
+        let first = stored(10, with_master_key(None, "one", Timestamp(100)));
+        let encryption = stored(20, with_master_key(Some(&first), "two", Timestamp(200)));
         let mut key = created_at(300);
         assert_eq!(
             access_key_exposure(Some(&encryption), &key, 30),

@@ -99,8 +99,6 @@ pub enum IamError {
          secure` to enable it."
     )]
     AuthenticationDisabled,
-    #[error("{0}")]
-    UpgradeIncomplete(ChangeError),
     #[error("The service is unavailable. Please retry your request.")]
     Unavailable,
     #[error("We encountered an internal error. Please try again.")]
@@ -168,7 +166,7 @@ impl IamError {
             E::UnknownAction { .. } => ("InvalidAction", 400),
             E::Access(_) | E::AccessDenied(_) => ("AccessDenied", 403),
             E::SessionNotAllowed => ("InvalidClientTokenId", 403),
-            E::AuthenticationDisabled | E::UpgradeIncomplete(_) => ("UnsupportedOperation", 400),
+            E::AuthenticationDisabled => ("UnsupportedOperation", 400),
             E::Unavailable => ("ServiceUnavailable", 503),
             E::Internal => ("ServiceFailure", 500),
         }
@@ -203,7 +201,6 @@ impl From<ChangeError> for IamError {
     fn from(error: ChangeError) -> IamError {
         match error {
             ChangeError::Conflict => IamError::ConcurrentModification,
-            ChangeError::FeatureNotEnabled => IamError::UpgradeIncomplete(error),
             ChangeError::Quota(error) => IamError::AccountQuota(error),
             ChangeError::Store(error) => error.into(),
         }

@@ -95,10 +95,6 @@ impl From<ChangeError> for LambdaError {
     fn from(error: ChangeError) -> LambdaError {
         match error {
             ChangeError::Conflict => LambdaError::Throttled,
-            ChangeError::FeatureNotEnabled => invalid(
-                "Event source mappings are not available until the cluster upgrade is complete. \
-                 Upgrade all nodes, then run `squorum upgrade finish`.",
-            ),
             ChangeError::Quota(error) => LambdaError::InvalidValue(error.to_string()),
             ChangeError::Store(error) => error.into(),
         }

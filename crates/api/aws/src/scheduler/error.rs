@@ -82,10 +82,6 @@ impl From<ScheduleError> for SchedulerError {
             E::Contended(_) | E::Change(ChangeError::Conflict) => {
                 SchedulerError::Throttled(message)
             }
-            E::Change(ChangeError::FeatureNotEnabled) => invalid(
-                "Schedules are not available until the cluster upgrade is complete. Upgrade all \
-                 nodes, then run `squorum upgrade finish`.",
-            ),
             E::Change(ChangeError::Quota(error)) => ServiceError::Quota(error).into(),
             E::Change(ChangeError::Store(error)) => error.into(),
             E::Service(error) => error.into(),

@@ -62,11 +62,6 @@ pub(crate) enum SnsError {
     #[error(transparent)]
     Access(#[from] AccessError),
     #[error(
-        "Topics are not available until the cluster upgrade is complete. Upgrade all \
-         nodes, then run `squorum upgrade finish`."
-    )]
-    UpgradeIncomplete,
-    #[error(
         "The message was not delivered because the KMS denied access to the key of the \
          subscribed queue {queue} or of the subscription's dead-letter queue"
     )]
@@ -124,7 +119,6 @@ impl SnsError {
             E::EntryId { .. } => (400, "InvalidBatchEntryId"),
             E::BatchTooLong => (400, "BatchRequestTooLong"),
             E::TooManyTags => (400, "TagLimitExceeded"),
-            E::UpgradeIncomplete => (400, "InvalidState"),
             E::TooManySubscriptions => (403, "SubscriptionLimitExceeded"),
             E::TooManyFilterPolicies => (403, "FilterPolicyLimitExceeded"),
             E::Quota(QuotaError::TooMany { .. } | QuotaError::TooManyRegions { .. }) => {
@@ -202,7 +196,6 @@ impl From<ChangeError> for SnsError {
     fn from(error: ChangeError) -> SnsError {
         match error {
             ChangeError::Conflict => throttled(),
-            ChangeError::FeatureNotEnabled => SnsError::UpgradeIncomplete,
             ChangeError::Quota(error) => SnsError::Quota(error),
             ChangeError::Store(error) => error.into(),
         }

@@ -24,8 +24,6 @@ const DEDUPLICATION_KEYS_MAX: usize = 1024;
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum RotationError {
-    #[error("rotating these keys requires feature level 6; run `squorum upgrade finish` first")]
-    AwaitsUpgrade,
     #[error(
         "cannot add another key because {SIGNING_KEYS_MAX} earlier keys are still valid; \
          wait until one expires, or use --revoke"
