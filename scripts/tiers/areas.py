@@ -83,6 +83,7 @@ AREAS = {
             "client",
             "cluster",
             "consensus",
+            "host",
             "management",
             "node",
             "peer",

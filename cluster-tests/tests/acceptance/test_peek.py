@@ -16,7 +16,7 @@ from squorum_tests.sqs.bulk import send_all
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.waiting import wait_for
 
-pytestmark = [pytest.mark.core, pytest.mark.one_protocol]
+pytestmark = pytest.mark.one_protocol
 
 MESSAGES = 1_200
 PAGE = 100
@@ -73,6 +73,7 @@ def squorum(node, *arguments: str) -> subprocess.CompletedProcess:
     )
 
 
+@pytest.mark.core
 def test_shows_what_a_receive_would_and_leaves_it_to_that(queue, found):
     made = queue(VisibilityTimeout=600)
     sent = made.send("hello ü", MessageAttributes={**KIND, **SEAL}, MessageGroupId="tenant")
@@ -95,6 +96,7 @@ def test_shows_what_a_receive_would_and_leaves_it_to_that(queue, found):
     assert "VisibleAt" not in seen
 
 
+@pytest.mark.core
 def test_every_state(queue, found):
     made = queue(VisibilityTimeout=600)
     made.send("later", DelaySeconds=600)
@@ -117,6 +119,7 @@ def test_every_state(queue, found):
     assert made.counters() == before == (1, 1, 1)
 
 
+@pytest.mark.core
 def test_a_look_ends_no_visibility_timeout_and_begins_none(queue, found):
     made = queue(VisibilityTimeout=2)
     made.send("a")

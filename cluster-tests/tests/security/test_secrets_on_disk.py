@@ -196,7 +196,16 @@ def test_secrets_that_a_release_exposed_are_reported(make_node):
     root = give_root_key(node)
     node.start()
     old = Markers.plant(node, root, "old")
-    restart_encrypted(node, lambda node: keys.use_master_keys(node, "one"))
+    assert node.stop() == 0
+    keys.use_master_keys(node, "one")
+    node.start()
+    # The release has another name for the field that says whether a node has the key.
+    wait_for(
+        lambda: keys.keys(node),
+        until=lambda shown: (
+            keys.is_sealed_by(shown | {"nodes": []}, "one") and shown["nodes"][0]["can_open"]
+        ),
+    )
     iam = client.of_service("iam", node.endpoint, root)
     iam.update_user(UserName="old", NewUserName="renamed")
     safe = new_user(iam, "safe")
