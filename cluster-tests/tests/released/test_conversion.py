@@ -7,7 +7,8 @@ import pytest
 
 from squorum_tests.nodes.cluster import Cluster, output_of
 from squorum_tests.nodes.node import Node
-from squorum_tests.nodes.peer_port import refusal
+from squorum_tests.nodes.peer_port import peer_address, refusal
+from squorum_tests.nodes.placement import META
 from squorum_tests.nodes.released import (
     FIRST_RELEASE,
     RELEASES,
@@ -89,7 +90,8 @@ def remove_lost_member(node: Node) -> None:
 def check_replicas(cluster: StoredCluster, nodes: list[Node]) -> None:
     """Checks that `nodes` are the voters of every group, and that they hold every message."""
     wait_until_voters(nodes[0], {node.status()["this_node"] for node in nodes})
-    assert all(digest for ((_, digest),) in wait_until_equal(nodes[0]).values())
+    digests = wait_until_equal(nodes[0])
+    assert [name for name, ((_, digest),) in digests.items() if digest is None] == [META]
     check_all_messages(nodes[-1], cluster.manifest["messages"])
 
 
@@ -98,11 +100,14 @@ def check_converted(cluster: StoredCluster, name: str, nodes: list[Node]) -> Non
     level = CHANGE_LEVEL if name in CHANGES else REQUIRED_LEVEL
     factor = 5 if len(cluster.manifest["staying"]) > 3 else 3
     for node in nodes:
-        assert (node.status()["feature_level"], factor_of(node)) == (level, factor)
+        assert node.status()["feature_level"] >= REQUIRED_LEVEL
+        assert factor_of(node) == factor
     # A shard stores a schedule only at the required level.
     Group(scheduler_at(nodes[0].endpoint)).create("new", queue_arn("jobs"), FUTURE)
     work(nodes[0], cluster.manifest["messages"])
     check_replicas(cluster, nodes)
+    # Above the required level, the shards follow the metadata group in the background.
+    wait_for(lambda: {node.status()["feature_level"] for node in nodes} == {level})
 
 
 def convert(cluster: StoredCluster, name: str) -> None:
@@ -118,7 +123,7 @@ def convert(cluster: StoredCluster, name: str) -> None:
 @pytest.mark.parametrize(
     ("release", "name"),
     [
-        pytest.param(*it, marks=[pytest.mark.core] * (it[1] != "unfinished"))
+        pytest.param(*it, marks=pytest.mark.core) if it in CRASHED else it
         for it in STABLE + CHANGING
     ],
     ids=str,
@@ -249,14 +254,11 @@ def test_node_exits_beside_a_release_and_leaves_its_data_usable(cluster, release
     nodes = cluster.nodes[:-1] if name in CHANGES else cluster.nodes
     start(nodes, release)
     *others, node = nodes
-    ids = {other.status()["this_node"] for other in others}
-    known = [it for it in others[0].status()["nodes"] if it["id"] in ids]
-    names = [it[key] for it in known for key in ("id", "name", "address") if it.get(key)]
     assert node.stop() == 0
     node.program = None
     error = refusal(node)
     assert advice in error
-    assert any(it in error for it in names), error
+    assert any(peer_address(it) in error for it in others), error
 
     start([node], release)
     # Every quorum then includes the node.

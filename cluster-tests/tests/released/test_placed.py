@@ -46,7 +46,7 @@ def test_data_is_intact_before_the_upgrade_is_finished(stored, release, function
     check_cluster(stored, max(release.feature_level, REQUIRED_LEVEL))
 
 
-@each_of([pytest.param(PLACED[0], marks=pytest.mark.core), *PLACED[1:]])
+@each_of(PLACED)
 def test_data_is_intact_after_the_upgrade_is_finished(stored, function):
     stored.finish_upgrade()
     stored.restart()
