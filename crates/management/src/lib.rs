@@ -21,7 +21,8 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use squorum_node::{Node, NodeError, NodeOptions, NodeParts};
+use squorum_host::{Node, NodeParts};
+use squorum_node::{NodeError, NodeOptions};
 use tokio::sync::watch;
 
 pub use self::administration::Administration;

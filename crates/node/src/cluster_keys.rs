@@ -64,7 +64,7 @@ impl ReceiptHandleKeys {
 }
 
 impl ClusterKeys {
-    pub(crate) fn new(records: Arc<RecordStore>) -> ClusterKeys {
+    pub fn new(records: Arc<RecordStore>) -> ClusterKeys {
         ClusterKeys {
             records,
             receipt_handles: Mutex::default(),
@@ -72,7 +72,7 @@ impl ClusterKeys {
         }
     }
 
-    pub(crate) fn forget_cached(&self) {
+    pub fn forget_cached(&self) {
         self.deduplication.lock().clear();
     }
 
@@ -132,7 +132,7 @@ impl ClusterKeys {
     }
 
     /// Returns the number of the current deduplication key, which newly created FIFO queues use.
-    pub(crate) async fn current_deduplication_key(&self) -> Result<u32, ServiceError> {
+    pub async fn current_deduplication_key(&self) -> Result<u32, ServiceError> {
         let number = Box::pin(current_deduplication_key(&*self.records)).await;
         number.map_err(|error| match error {
             ChangeError::Store(error) => service_error(error),

@@ -47,7 +47,7 @@ pub struct Damage {
     /// Wakes the repairer.
     pub(crate) found: Notify,
     /// The damage because of which the node should rebuild itself, once that is safe.
-    pub(crate) rebuild: watch::Sender<Option<String>>,
+    pub rebuild: watch::Sender<Option<String>>,
 }
 
 #[derive(Debug, Default)]
@@ -109,7 +109,7 @@ impl State {
 
 impl Damage {
     /// `lacks_bodies` tells whether the store has found a missing body file.
-    pub(crate) fn open(store: &StateStore, lacks_bodies: bool) -> Result<Damage, StoreError> {
+    pub fn open(store: &StateStore, lacks_bodies: bool) -> Result<Damage, StoreError> {
         let record: ScrubRecord = LocalRow::Scrub.read(store)?.unwrap_or_default();
         let stubs = record
             .stubs
@@ -309,13 +309,13 @@ impl Damage {
         self.state.lock().report.store_damage = damage.unwrap_or_default();
     }
 
-    pub(crate) fn store_damage(&self) -> Option<String> {
+    pub fn store_damage(&self) -> Option<String> {
         let damage = self.state.lock().report.store_damage.clone();
         (!damage.is_empty()).then_some(damage)
     }
 
     /// Returns the report, apart from the fields that describe the log.
-    pub(crate) fn report(&self, messages_max: usize) -> ScrubReport {
+    pub fn report(&self, messages_max: usize) -> ScrubReport {
         let state = self.state.lock();
         let stubs = state.stubs.values();
         let messages = stubs.clone().filter_map(|it| it.message.as_ref());

@@ -38,19 +38,19 @@ const OVERHEAD_SHARE: u64 = 10;
 
 /// Returns how much usable space the disk must have before a queue that already holds `held_bytes`
 /// may accept more messages.
-pub(crate) fn required_headroom(held_bytes: u64, space: Space) -> u64 {
+pub fn required_headroom(held_bytes: u64, space: Space) -> u64 {
     let fluctuation_bytes = FLUCTUATION_BYTES_MAX.min(space.total_bytes / FLUCTUATION_SHARE);
     held_bytes / QUEUE_SHARE + held_bytes.min(fluctuation_bytes)
 }
 
 /// Returns how large the state store could grow on this disk if the disk contained no other files.
-pub(crate) fn state_bytes_max(space: Space, reserve_bytes: u64) -> u64 {
+pub fn state_bytes_max(space: Space, reserve_bytes: u64) -> u64 {
     let usable_bytes = space.total_bytes - space.total_bytes / OVERHEAD_SHARE;
     usable_bytes.saturating_sub(reserve_bytes)
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum SpaceLevel {
+pub enum SpaceLevel {
     Plenty,
     /// Space is running low. The node frees any space that it was using only to improve performance
     /// or to help lagging followers catch up.
@@ -61,23 +61,23 @@ pub(crate) enum SpaceLevel {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Budget {
-    pub(crate) level: SpaceLevel,
+    pub level: SpaceLevel,
     /// Space available for new messages.
     pub usable_bytes: u64,
     /// Space reserved for all writes other than sends.
-    pub(crate) reserve_bytes: u64,
+    pub reserve_bytes: u64,
     /// The part of the reserve that is still available to dead letters and redrives.
-    pub(crate) move_reserve_bytes: u64,
+    pub move_reserve_bytes: u64,
     /// Space available for the output files of a compaction.
-    pub(crate) rewrite_bytes: u64,
+    pub rewrite_bytes: u64,
     /// Space available to a compaction if it also borrows the space that is reserved for the log.
     ///
     /// A compaction may use this much only if there is no other way to reclaim deleted rows.
     /// Borrowing the space is safe because the log also keeps a reserve of its own, and because the
     /// log waits for space instead of failing.
-    pub(crate) rewrite_bytes_max: u64,
+    pub rewrite_bytes_max: u64,
     /// Whether there is enough space for the state store to run automatic compactions.
-    pub(crate) allows_auto_compaction: bool,
+    pub allows_auto_compaction: bool,
 }
 
 impl Budget {

@@ -1,6 +1,6 @@
-//! The runtime of a Squorum node.
+//! The path of a request through a Squorum node.
 //!
-//! A [`Node`] hosts replicas of the Raft groups and acts as the [`Gateway`] for the clients that
+//! A node has replicas of the Raft groups and acts as the [`Gateway`] for the clients that
 //! connect to it. Requests flow through the modules as follows:
 //!
 //! ```text
@@ -19,15 +19,17 @@
 //! The queue and metadata logic is implemented by the deterministic state machines in
 //! `squorum_queue` and `squorum_meta`. This crate provides the I/O and timers around them.
 //!
-//! The code for operators is in `squorum_management`, which builds on the public modules.
+//! `squorum_host` starts these parts and maintains them, and `squorum_management` has the code for
+//! operators. Those crates are compiled without optimization. A future is compiled in the crate that
+//! polls it, so the long-running futures of this crate are returned in boxes.
 
 #![allow(
     missing_debug_implementations,
-    reason = "the components are public only for `squorum_management`, and several hold keys"
+    reason = "the components are public only for the crates above, and several hold keys"
 )]
 
-mod ballast;
-mod cluster_keys;
+pub mod carriers;
+pub mod cluster_keys;
 pub mod damage;
 pub mod disk_admission;
 pub mod disk_budget;
@@ -35,25 +37,21 @@ mod elections;
 pub mod encryption;
 mod entropy;
 pub mod error;
-mod health;
-mod metrics;
-mod node;
+pub mod metrics;
 pub mod operations;
-mod options;
+pub mod options;
 pub mod proposals;
-mod quotas;
+pub mod quotas;
 pub mod records;
-mod repair;
+pub mod repair;
 pub mod replicas;
 pub mod requests;
-mod restore_fence;
+pub mod restore_fence;
 pub mod routing;
 pub mod shards;
-mod start;
 #[doc(hidden)]
 pub mod testing;
 pub mod traffic;
-pub mod workers;
 
 pub use squorum_cluster::{
     AvailabilityProbe, BootstrapError, ClusterHealth, ClusterStatus, Disk, DiskSpace,
@@ -68,13 +66,10 @@ pub use squorum_meta::{Placement, QueueKey, ReplicationFactor};
 pub use squorum_proto::identity::EncryptionStart;
 pub use squorum_queue::Discards;
 
-pub use self::ballast::Ballast;
 pub use self::encryption::KmsOptions;
 pub use self::entropy::SystemEntropy;
 pub use self::error::NodeError;
-pub use self::health::Health;
 pub use self::metrics::{AdmissionObservation, CommandCounts};
-pub use self::node::{Node, NodeParts, Removal};
 pub use self::operations::{Gateway, Management};
 pub use self::options::{BootstrapKeys, CheckpointOptions, NodeOptions, RebalanceOptions};
 pub use self::quotas::{QuotaObservation, QuotaOptions};

@@ -125,7 +125,7 @@ impl CheckpointOptions {
     /// configuration. The number was fixed when the cluster was bootstrapped, so the configuration
     /// may not match it. A node may store only some of the groups, and their number changes while
     /// it runs, so we use the number that an average node has.
-    pub(crate) fn retained_bytes_per_group(&self, record: &ClusterRecord) -> u64 {
+    pub fn retained_bytes_per_group(&self, record: &ClusterRecord) -> u64 {
         let shards = usize::from(record.placement.shard_count());
         let replicas = shards * record.placement.factor().get();
         let average = replicas.div_ceil(record.members.len().max(1));
@@ -200,7 +200,7 @@ impl NodeOptions {
     }
 
     /// Returns the digest of the bootstrap keys, or an empty value if none are configured.
-    pub(crate) fn root_keys_digest(&self) -> Bytes {
+    pub fn root_keys_digest(&self) -> Bytes {
         let keys = self.bootstrap_keys.as_ref();
         keys.map_or_else(Bytes::new, |keys| Bytes::copy_from_slice(&keys.digest))
     }

@@ -25,7 +25,7 @@ struct State {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct FinishedRestore {
     pub number: u32,
-    pub(crate) kms_cluster_id: Option<ClusterId>,
+    pub kms_cluster_id: Option<ClusterId>,
 }
 
 impl RestoreFence {
@@ -49,7 +49,7 @@ impl RestoreFence {
     }
 
     /// Records that this node's caches contain nothing from before the given restore.
-    pub(crate) fn adopt(&self, number: u32) {
+    pub fn adopt(&self, number: u32) {
         self.0.send_modify(|state| state.adopted = number);
     }
 
@@ -67,17 +67,17 @@ impl RestoreFence {
     }
 
     /// Waits until the fence is open, and returns the restore number.
-    pub(crate) async fn opened(&self) -> u32 {
+    pub async fn opened(&self) -> u32 {
         self.wait_for(State::is_open).await.adopted
     }
 
     /// Waits until a restore after the one with this number has started.
-    pub(crate) async fn started_after(&self, number: u32) {
+    pub async fn started_after(&self, number: u32) {
         self.wait_for(|state| state.latest != number).await;
     }
 
     /// Waits until a restore has finished that this node has not adopted yet.
-    pub(crate) async fn next_finished(&self) -> FinishedRestore {
+    pub async fn next_finished(&self) -> FinishedRestore {
         let is_new = |state: &State| state.finished.number != state.adopted;
         self.wait_for(is_new).await.finished
     }

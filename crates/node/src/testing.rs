@@ -1,36 +1,7 @@
-//! Support for tests, and the entry points that the simulation uses to observe and disturb a node.
+//! Support for tests.
 
-use squorum_consensus::Leadership;
-use squorum_meta::command::PlacementChange;
-use squorum_meta::{Command, Outcome};
-use squorum_types::service::{QueueInfo, ServiceError};
-use squorum_types::{AccountId, GroupId, QueueAttributes, QueueId, QueueName, Region, Timestamp};
-
-use crate::node::Node;
-
-impl Node {
-    /// Returns the leader and term that each running local replica knows.
-    #[doc(hidden)]
-    pub fn leaderships(&self) -> Vec<(GroupId, Leadership)> {
-        let groups = &self.gateway.groups;
-        let shards = groups.shards.replicas().into_iter();
-        let shards = shards.map(|it| (it.group.id(), it.group.leadership()));
-        let meta = (GroupId::META, groups.meta.group.leadership());
-        std::iter::once(meta).chain(shards).collect()
-    }
-
-    /// Proposes a change to the placement, whether or not the planner would make it.
-    #[doc(hidden)]
-    pub async fn force_placement(&self, change: PlacementChange) -> Result<(), ServiceError> {
-        let meta = &self.gateway.groups.meta;
-        match meta.propose(&Command::ChangePlacement(change)).await? {
-            Outcome::Done => Ok(()),
-            other => Err(ServiceError::Internal {
-                reason: format!("the placement was not changed: {other:?}"),
-            }),
-        }
-    }
-}
+use squorum_types::service::QueueInfo;
+use squorum_types::{AccountId, QueueAttributes, QueueId, QueueName, Region, Timestamp};
 
 /// Returns a standard queue with one partition.
 #[allow(clippy::unwrap_used, reason = "only used in tests")]

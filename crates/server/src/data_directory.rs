@@ -6,7 +6,7 @@
 //! | `starts` | The node's current [incarnation](crate::incarnation) |
 //! | `log/` | The write-ahead log of all Raft groups. Its lock protects the whole directory |
 //! | `state/` | The state store |
-//! | `ballast/` | Space reserved for when the disk is full. See [`Ballast`](squorum_node::Ballast) |
+//! | `ballast/` | Space reserved for when the disk is full. See [`Ballast`](squorum_host::Ballast) |
 //! | `check-state` | A marker for [corruption](crate::corruption) in the state store |
 //! | `scratch/` | Temporary files, deleted on every start |
 //! | `replaces` | The ID that the node had before it lost acknowledged data |

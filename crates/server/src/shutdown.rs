@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sd_notify::NotifyState;
+use squorum_host::Removal;
 use squorum_management::{AdministrationError, ManagedNode, StopAnswer, StopMode};
-use squorum_node::Removal;
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{oneshot, watch};

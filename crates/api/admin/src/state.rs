@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use squorum_admin_api::problems::ResourceProblem;
-use squorum_node::{Finding, Health};
+use squorum_host::Health;
+use squorum_node::Finding;
 use squorum_tls::ServedCertificate;
 use tokio::sync::watch;
 
@@ -151,7 +152,7 @@ impl AdminState {
                 .map(|running| running.node.observer.observe()),
             placement: running
                 .as_ref()
-                .and_then(|it| it.node.observer.observe_placement()),
+                .map(|it| it.node.observer.observe_placement()),
             backup_age: running
                 .as_ref()
                 .and_then(|running| running.node.backups.backup_age()),

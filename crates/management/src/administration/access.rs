@@ -1,10 +1,10 @@
 //! The precondition for authentication, and the status findings about it.
 
 use squorum_cluster::{Finding, FindingKind};
+use squorum_host::require_peer_tls;
 use squorum_identities::AccessState;
 use squorum_node::error::{failed_read, unavailable};
 use squorum_node::requires_peer_tls;
-use squorum_node::workers::require_peer_tls;
 use squorum_records::{ChangeError, Records};
 use squorum_types::Feature;
 

@@ -22,7 +22,8 @@ mod upgrade;
 
 use std::sync::Arc;
 
-use squorum_node::{Gateway, Node};
+use squorum_host::Node;
+use squorum_node::Gateway;
 
 pub(crate) use self::access::access_finding;
 pub use self::cluster_keys::ClusterKeyInfo;

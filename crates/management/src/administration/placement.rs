@@ -11,8 +11,8 @@ use squorum_types::service::ServiceError;
 use squorum_types::{GroupId, NodeId};
 use thiserror::Error;
 
+use squorum_host::{changed_zones, observe};
 use squorum_node::error::unexpected_outcome;
-use squorum_node::workers::{changed_zones, observe};
 
 /// An error returned when the placement cannot be changed.
 #[derive(Debug, Error)]

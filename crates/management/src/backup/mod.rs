@@ -31,7 +31,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use crate::monitor::Monitor;
-use squorum_node::{Gateway, Node};
+use squorum_host::Node;
+use squorum_node::Gateway;
 use squorum_store::StoreError;
 use squorum_types::service::ServiceError;
 use thiserror::Error;

@@ -12,7 +12,8 @@ mod status;
 
 use std::sync::Arc;
 
-use squorum_node::{Gateway, Node};
+use squorum_host::Node;
+use squorum_node::Gateway;
 
 pub use self::observation::{
     EncryptionObservation, GroupObservation, LogObservation, MemberCounts, MessageTotals,

@@ -101,7 +101,7 @@ impl Allowance {
         }
     }
 
-    pub(super) fn node(&self) -> NodeId {
+    pub(crate) fn node(&self) -> NodeId {
         self.disk.node
     }
 

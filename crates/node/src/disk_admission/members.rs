@@ -26,7 +26,7 @@ impl DiskAdmission {
     /// To catch up, that member has to store a copy of our state. Deleted messages remain part of
     /// the state until they are removed by a compaction. The state can therefore be too large for
     /// that member's disk even when our own disk has plenty of space.
-    pub(crate) fn should_shrink(&self) -> bool {
+    pub fn should_shrink(&self) -> bool {
         let (placement, disks) = (&self.membership.get().placement, &self.members());
         let placed = PlacedDisks { placement, disks };
         placed.standby_peers(self.view.node()).any(|member| {
@@ -36,7 +36,7 @@ impl DiskAdmission {
     }
 
     /// Returns the size that this node's state would have if it were up to date, if that is known.
-    pub(crate) fn state_after_catch_up(&self) -> Option<u64> {
+    pub fn state_after_catch_up(&self) -> Option<u64> {
         let (placement, disks) = (&self.membership.get().placement, &self.members());
         let own = disks.iter().find(|it| it.disk.node == self.view.node())?;
         PlacedDisks { placement, disks }.state_after_catch_up(own)
@@ -44,7 +44,7 @@ impl DiskAdmission {
 
     /// Measures the local replicas if a gateway may need their sizes, which is the case if this
     /// node's disk is nearly full or a node that shares a shard with it is in standby.
-    pub(crate) fn measure_shards(&self) {
+    pub fn measure_shards(&self) {
         let (placement, node) = (&self.membership.get().placement, self.view.node());
         if !is_due(&mut self.last.lock().measured_at, MEASURE_INTERVAL) {
             return;
@@ -60,7 +60,7 @@ impl DiskAdmission {
     }
 
     /// Returns what this node tells the other members about its disk and its outboxes.
-    pub(crate) fn space_report(&self) -> Option<SpaceReport> {
+    pub fn space_report(&self) -> Option<SpaceReport> {
         let mut by_target = BTreeMap::<ShardId, u64>::new();
         for replica in self.shards.replicas().iter().filter(|it| it.is_leader()) {
             for (target, bytes) in replica.pending_copies.borrow().iter() {

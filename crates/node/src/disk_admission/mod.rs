@@ -93,7 +93,7 @@ fn is_due(last: &mut Option<Instant>, interval: Duration) -> bool {
 }
 
 impl DiskAdmission {
-    pub(crate) fn new(
+    pub fn new(
         store: StateStore,
         log: Log,
         shards: Shards,
@@ -165,7 +165,7 @@ impl DiskAdmission {
 
     /// Returns the space available for new messages on this node's disk. The value is reported to
     /// the other members several times per second.
-    pub(crate) fn local_usable_bytes(&self) -> Option<u64> {
+    pub fn local_usable_bytes(&self) -> Option<u64> {
         let last = self.last.lock().own;
         if let Some((_, usable_bytes)) = last.filter(|(at, _)| at.elapsed() < CHECK_INTERVAL) {
             return Some(usable_bytes);
@@ -176,7 +176,7 @@ impl DiskAdmission {
     }
 
     /// Returns the result of the last call to [`measure_shards`](Self::measure_shards).
-    pub(crate) fn shard_sizes(&self) -> Vec<ShardSize> {
+    pub fn shard_sizes(&self) -> Vec<ShardSize> {
         self.last.lock().shard_sizes.clone()
     }
 

@@ -34,7 +34,7 @@ impl DiskAdmission {
     ///
     /// Any shard may begin to move messages, so each has an equal share. Usually only a few are busy,
     /// and these divide this node's part of the space among themselves if that gives them more.
-    pub(crate) async fn pace_moves(self: Arc<Self>, mut shutdown: watch::Receiver<bool>) {
+    pub async fn pace_moves(self: Arc<Self>, mut shutdown: watch::Receiver<bool>) {
         let mut busy = BTreeMap::new();
         loop {
             let (allowances, replicas) = (self.allowances(), self.shards.replicas());

@@ -58,7 +58,7 @@ impl PlacedDisks<'_> {
 
     /// Returns the size that a member's state has once it is up to date. Returns `None` if the
     /// member is not in standby and no other member stores the same shards.
-    pub(super) fn state_after_catch_up(&self, member: &ReportedDisk) -> Option<u64> {
+    pub(crate) fn state_after_catch_up(&self, member: &ReportedDisk) -> Option<u64> {
         // A member with the same shards has the same state, even if it reports no sizes of shards.
         let twins = self.disks.iter().filter(|peer| {
             let mut shards = self.placement.shards();

@@ -29,7 +29,7 @@ fn queue_sizes(store: &StateStore, replica: &Replica) -> BTreeMap<QueueId, u64> 
 
 /// Measures the replicas. Their sizes add up to the size of the state store, so they include a share
 /// of the rows in memory and of the deleted rows that have not been compacted yet.
-pub(super) fn shard_sizes(
+pub(crate) fn shard_sizes(
     store: &StateStore,
     replicas: &[Arc<Replica>],
     queues_max: usize,

@@ -23,11 +23,11 @@ impl Standby {
         self.is_on.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn report(&self) -> Option<SpaceReport> {
+    pub fn report(&self) -> Option<SpaceReport> {
         self.report.lock().clone()
     }
 
-    pub(crate) fn set(&self, report: SpaceReport) {
+    pub fn set(&self, report: SpaceReport) {
         self.is_on.store(report.is_standby, Ordering::Relaxed);
         *self.report.lock() = Some(report);
     }

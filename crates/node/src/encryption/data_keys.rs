@@ -48,11 +48,11 @@ pub struct DataKeys {
     cluster: Mutex<ClusterId>,
     cache: KeyCache<UnwrappedKey>,
     failures: Mutex<HashMap<String, (KmsError, Instant)>>,
-    pub(crate) unreadable: Unreadable,
+    pub unreadable: Unreadable,
 }
 
 impl DataKeys {
-    pub(super) fn new(kms: Option<Arc<Kms>>, cluster: ClusterId) -> DataKeys {
+    pub fn new(kms: Option<Arc<Kms>>, cluster: ClusterId) -> DataKeys {
         DataKeys {
             kms,
             cluster: Mutex::new(cluster),
@@ -62,7 +62,7 @@ impl DataKeys {
         }
     }
 
-    pub(crate) fn kms_cluster_id(&self) -> String {
+    pub fn kms_cluster_id(&self) -> String {
         self.cluster.lock().to_string()
     }
 

@@ -53,7 +53,7 @@ pub struct Encryptor {
     pub data_keys: Arc<DataKeys>,
     pub kms_state: Mutex<KmsState>,
     /// Held while master keys are being fetched from the KMS and added to the key ring.
-    pub(crate) kms_round: tokio::sync::Mutex<()>,
+    pub kms_round: tokio::sync::Mutex<()>,
     /// Caches the name of the cluster's master key, if it has one. The name is paired with the
     /// revision of the record store, so that we can tell when it needs to be reloaded.
     current_master_key: Mutex<Option<(u64, Option<Arc<str>>)>>,
@@ -63,7 +63,7 @@ pub struct Encryptor {
 }
 
 impl Encryptor {
-    pub(crate) fn new(
+    pub fn new(
         records: Arc<RecordStore>,
         kms_options: Option<KmsOptions>,
         cluster: ClusterId,
@@ -86,7 +86,7 @@ impl Encryptor {
 
     /// Forgets every key that came from the cluster's records, because a restore has replaced them.
     /// The backup's keys have the same IDs, so the old keys would hide them.
-    pub(crate) async fn forget_keys(&self, kms_cluster_id: ClusterId) {
+    pub async fn forget_keys(&self, kms_cluster_id: ClusterId) {
         let _round = self.kms_round.lock().await;
         self.data_keys.set_kms_cluster_id(kms_cluster_id);
         *self.account_keys.lock() = AccountKeyCache::default();
@@ -99,7 +99,7 @@ impl Encryptor {
 
     /// Returns the KMS settings and the key ring that holds the unwrapped master keys, or `None` if
     /// no KMS is configured.
-    pub(crate) fn kms_and_ring(&self) -> Option<(&KmsOptions, &MasterKeyRing)> {
+    pub fn kms_and_ring(&self) -> Option<(&KmsOptions, &MasterKeyRing)> {
         let ring = self.records.master_key_ring.as_deref();
         self.kms_options.as_ref().zip(ring)
     }

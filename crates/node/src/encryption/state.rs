@@ -21,7 +21,7 @@ pub struct KmsState {
     /// The ARN of the KMS key that wraps each master key, indexed by master key ID.
     pub arns: BTreeMap<String, String>,
     /// The error from the most recent attempt to unwrap, verify or create a master key.
-    pub(crate) failure: Option<String>,
+    pub failure: Option<String>,
 }
 
 impl Encryptor {
@@ -56,7 +56,7 @@ impl Encryptor {
 
     /// If this node cannot encrypt although it must, returns an explanation to report in the
     /// readiness check.
-    pub(crate) fn master_key_problem(&self) -> Option<String> {
+    pub fn master_key_problem(&self) -> Option<String> {
         if self.was_encrypted() && matches!(self.current_master_key(), Ok(None)) {
             return Some(AWAITING_ENCRYPTION.to_owned());
         }
@@ -71,7 +71,7 @@ impl Encryptor {
         Some(format!("this node lacks the master key {name}: {cause}"))
     }
 
-    pub(crate) fn kms_failure(&self) -> Option<String> {
+    pub fn kms_failure(&self) -> Option<String> {
         let kms_options = self.kms_options.as_ref()?;
         let failure = self.kms_state.lock().failure.clone();
         failure.or_else(|| kms_options.kms.outage())

@@ -21,7 +21,7 @@ const MESSAGES_PER_QUEUE_MAX: usize = 10_000;
 const LISTED_MESSAGES_MAX: usize = 3;
 
 #[derive(Debug, Default)]
-pub(crate) struct Unreadable(Mutex<BTreeMap<QueueId, QueueEntry>>);
+pub struct Unreadable(Mutex<BTreeMap<QueueId, QueueEntry>>);
 
 #[derive(Debug)]
 struct QueueEntry {
@@ -71,7 +71,7 @@ impl Unreadable {
         }
     }
 
-    pub(crate) fn queues(&self) -> Vec<QueueId> {
+    pub fn queues(&self) -> Vec<QueueId> {
         self.0.lock().keys().copied().collect()
     }
 
@@ -87,7 +87,7 @@ impl Unreadable {
     }
 
     /// Removes outdated entries, and returns the names of the remaining data keys.
-    pub(crate) fn prune(&self, has_messages: impl Fn(QueueId) -> bool) -> Vec<String> {
+    pub fn prune(&self, has_messages: impl Fn(QueueId) -> bool) -> Vec<String> {
         let ids: Vec<QueueId> = self.0.lock().keys().copied().collect();
         let empty: Vec<QueueId> = ids.into_iter().filter(|id| !has_messages(*id)).collect();
         let mut queues = self.0.lock();
@@ -100,7 +100,7 @@ impl Unreadable {
         keys.cloned().collect()
     }
 
-    pub(crate) fn report(&self) -> Vec<UnreadableMessages> {
+    pub fn report(&self) -> Vec<UnreadableMessages> {
         let report = |queue: &QueueEntry| {
             let ids = queue.by_key.values().flat_map(|key| &key.messages);
             let listed = ids.take(LISTED_MESSAGES_MAX);

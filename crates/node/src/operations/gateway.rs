@@ -49,7 +49,7 @@ pub struct Gateway {
     pub damage: Arc<Damage>,
     pub quotas: Arc<AccountQuotas>,
     pub limits: Limits,
-    pub(crate) dispatch: Dispatch,
+    pub dispatch: Dispatch,
     pub activity: Activity,
     pub(crate) push: PushState,
     pub entropy: Arc<dyn Entropy>,
@@ -73,7 +73,7 @@ pub struct LocalGroups {
     pub meta: MetaHandle,
     pub shards: Shards,
     /// Propagates changes to a queue from the metadata group to the shards.
-    pub(crate) work: WorkDriver,
+    pub work: WorkDriver,
     pub store: StateStore,
     pub(crate) log: Log,
     /// The thread on which blocking reads of the store run.
@@ -82,7 +82,7 @@ pub struct LocalGroups {
 
 /// State that the gateway uses to spread requests across partitions and to manage long polls.
 #[derive(Default)]
-pub(crate) struct Dispatch {
+pub struct Dispatch {
     /// A round-robin counter that spreads sends over partitions that are equally suitable.
     pub(super) rotation: AtomicU64,
     pub(super) turns: Turns,
@@ -90,7 +90,7 @@ pub(crate) struct Dispatch {
     pub(super) creations: Arc<()>,
     pub(super) readiness_trust: ReadinessTrust,
     /// Whether the node is about to shut down. Long polls then return instead of waiting.
-    pub(crate) draining: watch::Sender<bool>,
+    pub draining: watch::Sender<bool>,
 }
 
 /// Statistics about the requests that this node has handled.

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use futures::stream::BoxStream;
 use prost::Message;
-use squorum_peer::caller;
-use squorum_proto::gateway::gateway_server::Gateway as GatewayRpc;
+use squorum_consensus::RaftTransport;
+use squorum_peer::{MESSAGE_BYTES_MAX, Services, caller};
+use squorum_proto::gateway::gateway_server::{Gateway as GatewayRpc, GatewayServer};
 use squorum_proto::gateway::{
     ConfirmMetaRequest, ConfirmMetaResponse, CountRequest, CountResponse, ProposeMetaRequest,
     ProposeMetaResponse, SubmitRequest, SubmitResponse, confirm_meta_response, count_response,
@@ -27,10 +28,10 @@ pub const RPC_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The server for the `Gateway` service that is defined in `gateway.proto`. It runs on the peer
 /// port.
-pub(crate) struct LeaderService {
-    pub(crate) started: WeakGateway,
-    pub(crate) starting_meta: StartingMeta,
-    pub(crate) management: Arc<dyn Management>,
+pub struct LeaderService {
+    pub started: WeakGateway,
+    pub starting_meta: StartingMeta,
+    pub management: Arc<dyn Management>,
 }
 
 /// Provides access to the metadata group while the node is still starting.
@@ -38,11 +39,21 @@ pub(crate) struct LeaderService {
 /// In a new cluster, the node that is elected leader of the metadata group may be unable to build
 /// the bootstrap command itself. In that case another node sends it the command. The leader has to
 /// accept the command even though it has not created its gateway yet.
-pub(crate) type StartingMeta = Arc<OnceLock<Weak<MetaHandle>>>;
+pub type StartingMeta = Arc<OnceLock<Weak<MetaHandle>>>;
 
 type MirrorStream = BoxStream<'static, Result<proto::MirrorUpdate, Status>>;
 
 impl LeaderService {
+    /// Adds this service and the Raft service to `services`. Their generic code is instantiated here,
+    /// so that it is optimized.
+    #[inline(never)]
+    pub fn add_to(self, services: Services, raft: &RaftTransport) -> Services {
+        let server = GatewayServer::new(self)
+            .max_decoding_message_size(MESSAGE_BYTES_MAX)
+            .max_encoding_message_size(MESSAGE_BYTES_MAX);
+        services.for_members(raft.service()).for_members(server)
+    }
+
     fn gateway(&self) -> Result<Arc<Gateway>, Status> {
         let gateway = self.started.get();
         gateway.ok_or_else(|| Status::unavailable("the node is still starting"))

@@ -28,7 +28,7 @@ pub struct Limits {
 }
 
 impl Limits {
-    pub(crate) fn new(options: &NodeOptions) -> Limits {
+    pub fn new(options: &NodeOptions) -> Limits {
         Limits {
             send_kibibytes: Pool::new(options.send_bytes_max / 1024),
             receives: Arc::new(Semaphore::new(options.receives_max)),

@@ -12,6 +12,7 @@
 //! - `push` supports the runner of mappings and subscriptions, which is otherwise an ordinary
 //!   consumer.
 
+mod assembly;
 mod controls;
 mod creation;
 mod execute;
@@ -34,12 +35,13 @@ mod schedules;
 mod send;
 mod started;
 
+pub use self::assembly::{Groups, new_gateway};
 pub(crate) use self::gateway::Dispatch;
 pub use self::gateway::{Activity, ClusterContext, Gateway, LocalGroups};
 pub use self::leader_reads::TOO_MANY_PEEKS;
-pub(crate) use self::leader_service::{LeaderService, StartingMeta};
+pub use self::leader_service::{LeaderService, StartingMeta};
 pub use self::leader_service::{Management, RPC_TIMEOUT, malformed, partition_of};
 pub use self::limits::Limits;
 pub(crate) use self::push::PushState;
 pub use self::send::sequence_number;
-pub(crate) use self::started::WeakGateway;
+pub use self::started::WeakGateway;

@@ -9,18 +9,18 @@ use super::Gateway;
 /// The gateway is available from the end of startup until the node is dropped. Cloning the
 /// reference is cheap.
 #[derive(Clone, Default)]
-pub(crate) struct WeakGateway {
+pub struct WeakGateway {
     gateway: Arc<OnceLock<Weak<Gateway>>>,
 }
 
 impl WeakGateway {
     /// Stores the reference to the gateway. Panics if called more than once.
-    pub(crate) fn set(&self, gateway: &Arc<Gateway>) {
+    pub fn set(&self, gateway: &Arc<Gateway>) {
         let is_first = self.gateway.set(Arc::downgrade(gateway)).is_ok();
         assert!(is_first, "the gateway must only be set once");
     }
 
-    pub(crate) fn get(&self) -> Option<Arc<Gateway>> {
+    pub fn get(&self) -> Option<Arc<Gateway>> {
         self.gateway.get()?.upgrade()
     }
 }

@@ -12,7 +12,7 @@ pub(crate) type Batch = SubmitRequest;
 
 /// The leader's response to one command.
 #[derive(Debug)]
-pub(crate) enum CommandResponse {
+pub enum CommandResponse {
     Applied(CommandResult),
     /// The receive was applied, but its messages did not fit in the response. The gateway can fetch
     /// them by resubmitting the command with the same sequence number.

@@ -21,7 +21,7 @@ pub struct Delays {
 }
 
 impl Delays {
-    pub(crate) fn new(peers: Peers, membership: MembershipWatch) -> Delays {
+    pub fn new(peers: Peers, membership: MembershipWatch) -> Delays {
         Delays {
             peers,
             membership,
@@ -44,7 +44,7 @@ impl Delays {
 
     /// Returns the average part of a session's round that is not wire time, or zero if no session has
     /// completed a round.
-    pub(crate) fn work(&self) -> Duration {
+    pub fn work(&self) -> Duration {
         self.work.lock().map_or(Duration::ZERO, |it| it.average)
     }
 

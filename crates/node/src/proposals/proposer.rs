@@ -86,13 +86,13 @@ impl ProposerHandle {
         self.submit_at_any_level(batch).await
     }
 
-    pub(crate) fn level(&self) -> u32 {
+    pub fn level(&self) -> u32 {
         *self.level.current.borrow()
     }
 
     /// Raises the shard's feature level. The command gets a session of its own, because the gateway's
     /// session may be waiting for this level.
-    pub(crate) async fn raise_level(&self, level: u32, entropy: &dyn Entropy) -> SubmittedBatch {
+    pub async fn raise_level(&self, level: u32, entropy: &dyn Entropy) -> SubmittedBatch {
         let operations = [
             Operation::OpenSession(OpenSession {}),
             Operation::RaiseFeatureLevel(RaiseFeatureLevel { level }),

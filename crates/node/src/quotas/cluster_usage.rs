@@ -14,7 +14,7 @@ use super::ledger::add;
 pub(super) type Readings = BTreeMap<ShardId, Vec<(AccountId, u64)>>;
 
 #[derive(Debug, Default)]
-pub(crate) struct ClusterUsage {
+pub struct ClusterUsage {
     readings: Readings,
     /// The sums of `readings`.
     pub(super) totals: BTreeMap<AccountId, u64>,
@@ -25,7 +25,7 @@ pub(crate) struct ClusterUsage {
 }
 
 impl ClusterUsage {
-    pub(crate) fn age(&self) -> Duration {
+    pub fn age(&self) -> Duration {
         self.refreshed_at.map_or(Duration::MAX, |at| at.elapsed())
     }
 
@@ -42,14 +42,14 @@ impl ClusterUsage {
         add(&mut self.sent, account, bytes);
     }
 
-    pub(crate) fn begin_refresh(&mut self) {
+    pub fn begin_refresh(&mut self) {
         for (account, bytes) in std::mem::take(&mut self.sent) {
             add(&mut self.sent_earlier, &account, bytes);
         }
     }
 
     /// Stores new readings. A shard that did not respond keeps its previous reading.
-    pub(crate) fn finish_refresh(&mut self, readings: Readings) {
+    pub fn finish_refresh(&mut self, readings: Readings) {
         self.readings.extend(readings);
         self.totals.clear();
         for (account, bytes) in self.readings.values().flatten() {

@@ -95,7 +95,7 @@ impl Ledger {
     }
 
     /// Forgets which account each partition belongs to, so that it is looked up again.
-    pub(super) fn forget_owners(&mut self) {
+    pub(crate) fn forget_owners(&mut self) {
         self.totals = Totals::default();
         for (partition, entry) in &mut self.partitions {
             entry.owner = None;

@@ -28,11 +28,12 @@ use squorum_types::service::{
 use squorum_types::{AccountId, Region};
 
 pub(crate) use self::charges::{pair_bytes, queue_bytes};
-pub(crate) use self::cluster_usage::ClusterUsage;
+pub use self::cluster_usage::ClusterUsage;
 pub(crate) use self::metadata::{MetadataReservation, MetadataUsage};
 pub(crate) use self::meter::Meter;
-pub(crate) use self::refresh::REJECT_AGE_MAX;
-pub(crate) use self::stored_bytes::{Reservation, StoredBytes};
+pub use self::refresh::REJECT_AGE_MAX;
+pub(crate) use self::stored_bytes::Reservation;
+pub use self::stored_bytes::StoredBytes;
 
 /// Maximum number of accounts that are reported for each quota.
 const OBSERVED_MAX: usize = 1_000;
@@ -66,7 +67,7 @@ pub struct QuotaObservation {
 #[derive(Debug)]
 pub struct AccountQuotas {
     options: QuotaOptions,
-    pub(crate) stored_bytes: Option<Arc<StoredBytes>>,
+    pub stored_bytes: Option<Arc<StoredBytes>>,
     /// This is `None` unless a quota depends on it.
     pub(crate) metadata: Option<Arc<MetadataUsage>>,
     /// The locks of the accounts that are creating queues or topics.
@@ -76,7 +77,7 @@ pub struct AccountQuotas {
 }
 
 impl AccountQuotas {
-    pub(crate) fn new(options: QuotaOptions) -> AccountQuotas {
+    pub fn new(options: QuotaOptions) -> AccountQuotas {
         let stored = Some(&options.stored_bytes).filter(|it| it.is_set());
         let metadata = [&options.queues, &options.topics, &options.metadata_bytes];
         let has_metadata_quota = metadata.into_iter().any(Quota::is_set);

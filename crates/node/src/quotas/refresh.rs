@@ -13,7 +13,7 @@ const REFRESH_AGE: Duration = Duration::from_secs(1);
 pub(super) const ADMIT_AGE_MAX: Duration = Duration::from_secs(3);
 /// Maximum age of the usage on which a send is rejected without waiting for a refresh. This is also
 /// the minimum interval between refreshes.
-pub(crate) const REJECT_AGE_MAX: Duration = Duration::from_millis(250);
+pub const REJECT_AGE_MAX: Duration = Duration::from_millis(250);
 /// Maximum time that a request waits for a refresh.
 const WAIT_MAX: Duration = Duration::from_millis(500);
 

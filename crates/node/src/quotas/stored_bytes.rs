@@ -16,7 +16,7 @@ use super::ledger::{Ledger, add};
 use super::refresh::{ADMIT_AGE_MAX, REJECT_AGE_MAX};
 
 #[derive(Debug)]
-pub(crate) struct StoredBytes {
+pub struct StoredBytes {
     quota: Quota,
     pub(super) ledger: Mutex<Ledger>,
     /// For each account, the total size of the sends that this node has accepted but not yet
@@ -40,7 +40,7 @@ pub(crate) struct Reservation {
 }
 
 impl StoredBytes {
-    pub(super) fn new(quota: Quota) -> Arc<StoredBytes> {
+    pub fn new(quota: Quota) -> Arc<StoredBytes> {
         Arc::new(StoredBytes {
             quota,
             ledger: Mutex::default(),
@@ -112,7 +112,7 @@ impl StoredBytes {
         })
     }
 
-    pub(crate) fn forget_owners(&self) {
+    pub fn forget_owners(&self) {
         self.ledger.lock().forget_owners();
         if let Some(cluster) = &mut *self.cluster.lock() {
             *cluster = ClusterUsage::default();

@@ -22,7 +22,7 @@ use squorum_types::service::ServiceError;
 use squorum_types::{Entropy, GroupId, Timestamp};
 use tokio::time::{Instant, sleep};
 
-pub(crate) use self::rows::{encrypt_row, is_secret};
+pub use self::rows::{encrypt_row, is_secret};
 use crate::error::{failed_read, unexpected_outcome};
 use crate::proposals::MetaHandle;
 use crate::quotas::AccountQuotas;
@@ -36,10 +36,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 ///
 /// Records that contain secrets are encrypted on write and decrypted on read.
 pub struct RecordStore {
-    pub(crate) meta: MetaHandle,
-    pub(crate) store: StateStore,
-    pub(crate) membership: MembershipWatch,
-    pub(crate) view: ClusterView,
+    pub meta: MetaHandle,
+    pub store: StateStore,
+    pub membership: MembershipWatch,
+    pub view: ClusterView,
     pub(crate) entropy: Arc<dyn Entropy>,
     /// This node's master keys, or `None` if encryption at rest is not configured.
     pub(crate) master_key_ring: Option<Arc<MasterKeyRing>>,
@@ -135,7 +135,7 @@ impl RecordStore {
     }
 
     /// Returns the time for which the metadata has been too old to authorize requests.
-    pub(crate) fn outdated_for(&self) -> Duration {
+    pub fn outdated_for(&self) -> Duration {
         self.access_now().map_or(Duration::ZERO, |access| {
             let age = self.meta.unconfirmed_for();
             age.saturating_sub(self.age_max(access.state))

@@ -17,7 +17,7 @@ use super::{RecordStore, read_error};
 const PAGE_ROWS: usize = 256;
 
 /// Returns `true` if the record with this key must be encrypted when the cluster has a master key.
-pub(crate) fn is_secret(key: &[u8]) -> bool {
+pub fn is_secret(key: &[u8]) -> bool {
     let kind = key.first().copied();
     RecordKind::SECRET
         .iter()
@@ -25,7 +25,7 @@ pub(crate) fn is_secret(key: &[u8]) -> bool {
 }
 
 /// Looks up the master key with the given name in `keys`, and uses it to encrypt a record's value.
-pub(crate) fn encrypt_row(
+pub fn encrypt_row(
     keys: &MasterKeys,
     master_key: &str,
     entropy: &dyn Entropy,
@@ -46,7 +46,7 @@ impl RecordStore {
     }
 
     /// Prevents the named master keys from being removed when the key file is reloaded.
-    pub(crate) fn protect_master_keys(&self, names: &[String]) {
+    pub fn protect_master_keys(&self, names: &[String]) {
         if let Some(ring) = &self.master_key_ring {
             ring.set_needed(names.to_vec());
         }
@@ -74,7 +74,7 @@ impl RecordStore {
     }
 
     /// Encrypts a record's value with the named master key.
-    pub(crate) fn encrypt_row(
+    pub fn encrypt_row(
         &self,
         master_key: &str,
         key: &[u8],

@@ -21,6 +21,6 @@ mod scrubber;
 mod snapshots;
 mod source;
 
-pub(crate) use self::repairer::Repairer;
-pub(crate) use self::scrubber::Scrubber;
-pub(crate) use self::snapshots::IncomingStubs;
+pub use self::repairer::Repairer;
+pub use self::scrubber::Scrubber;
+pub use self::snapshots::IncomingStubs;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use squorum_cluster::stopped;
 use squorum_queue::{FoundBody, StubRow, find_body, shard_of_key};
 use squorum_store::{StateStore, StoreError};
@@ -16,18 +17,21 @@ use crate::operations::{Gateway, WeakGateway};
 
 const ROUND_PAUSE: Duration = Duration::from_millis(200);
 
-pub(crate) struct Repairer {
-    pub(crate) gateway: WeakGateway,
-    pub(crate) damage: Arc<Damage>,
+pub struct Repairer {
+    pub gateway: WeakGateway,
+    pub damage: Arc<Damage>,
 }
 
 impl Repairer {
-    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        tokio::select! {
-            biased;
-            () = stopped(&mut shutdown) => {}
-            () = self.repair_repeatedly() => {}
-        }
+    #[inline(never)]
+    pub fn run(self, mut shutdown: watch::Receiver<bool>) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            tokio::select! {
+                biased;
+                () = stopped(&mut shutdown) => {}
+                () = self.repair_repeatedly() => {}
+            }
+        })
     }
 
     async fn repair_repeatedly(&self) {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use squorum_cluster::{ClusterPeers, stopped};
 use squorum_proto::cluster::ScrubReport;
 use squorum_store::Store;
@@ -17,20 +18,23 @@ use crate::replicas::StorageFormats;
 const INTERVAL: Duration = Duration::from_millis(500);
 const RETRY_PAUSE: Duration = Duration::from_secs(30);
 
-pub(crate) struct Scrubber {
-    pub(crate) gateway: WeakGateway,
-    pub(crate) members: ClusterPeers,
-    pub(crate) formats: StorageFormats,
+pub struct Scrubber {
+    pub gateway: WeakGateway,
+    pub members: ClusterPeers,
+    pub formats: StorageFormats,
 }
 
 impl Scrubber {
-    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        tokio::select! {
-            biased;
-            () = stopped(&mut shutdown) => {}
-            () = self.follow_cluster() => {}
-            () = self.scrub_repeatedly() => {}
-        }
+    #[inline(never)]
+    pub fn run(self, mut shutdown: watch::Receiver<bool>) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            tokio::select! {
+                biased;
+                () = stopped(&mut shutdown) => {}
+                () = self.follow_cluster() => {}
+                () = self.scrub_repeatedly() => {}
+            }
+        })
     }
 
     /// Waits for the next round in which the store can replace damaged bodies with stubs.

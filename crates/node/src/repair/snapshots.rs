@@ -22,16 +22,16 @@ const FORMATS_TIMEOUT: Duration = Duration::from_secs(2);
 const REPAIR_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug)]
-pub(crate) struct IncomingStubs {
-    pub(crate) store: StateStore,
-    pub(crate) damage: Arc<Damage>,
-    pub(crate) formats: StorageFormats,
-    pub(crate) gateway: WeakGateway,
-    pub(crate) keys: Mutex<Vec<Bytes>>,
+pub struct IncomingStubs {
+    pub store: StateStore,
+    pub damage: Arc<Damage>,
+    pub formats: StorageFormats,
+    pub gateway: WeakGateway,
+    pub keys: Mutex<Vec<Bytes>>,
 }
 
 impl IncomingStubs {
-    pub(crate) fn for_another_shard(&self) -> IncomingStubs {
+    pub fn for_another_shard(&self) -> IncomingStubs {
         IncomingStubs {
             store: self.store.clone(),
             damage: Arc::clone(&self.damage),

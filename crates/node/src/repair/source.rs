@@ -35,7 +35,7 @@ impl Gateway {
 
     /// Offers a replica that has moved away to the nodes that hold the shard now. Returns `true` if
     /// none of the running ones needs it any more.
-    pub(crate) async fn offer_replica(&self, shard: ShardId) -> bool {
+    pub async fn offer_replica(&self, shard: ShardId) -> bool {
         let mut holders = self.other_holders(shard);
         holders.retain(|node| self.cluster.view.is_alive(*node));
         let deadline = Instant::now() + self.time_limits().scale(OFFER_TIMEOUT);

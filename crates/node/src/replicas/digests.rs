@@ -15,7 +15,7 @@ const KEPT_MAX: usize = 16;
 
 /// The recent digests of one shard replica. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Digests {
+pub struct Digests {
     // The lock is only ever held for a few instructions.
     inner: Arc<Mutex<Inner>>,
 }
@@ -44,12 +44,12 @@ impl Digests {
         self.inner.lock().latest = Some(at);
     }
 
-    pub(crate) fn latest(&self) -> Option<DigestAt> {
+    pub fn latest(&self) -> Option<DigestAt> {
         self.inner.lock().latest
     }
 
     /// Returns the digests that were retained at regular intervals in the log, oldest first.
-    pub(crate) fn fixed(&self) -> Vec<DigestAt> {
+    pub fn fixed(&self) -> Vec<DigestAt> {
         self.inner.lock().fixed.iter().copied().collect()
     }
 }

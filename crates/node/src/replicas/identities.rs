@@ -16,7 +16,7 @@ const CACHED_MAX: usize = 4096;
 /// The cache is invalidated before a change to any identity is acknowledged, so it is always as up
 /// to date as the replica.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct IdentityCache {
+pub struct IdentityCache {
     shared: Arc<Shared>,
 }
 
@@ -98,7 +98,7 @@ impl IdentityCache {
 
     /// Returns the access keys that have been used since the previous call, along with the most
     /// recent use of each.
-    pub(crate) fn take_uses(&self) -> BTreeMap<String, LastUse> {
+    pub fn take_uses(&self) -> BTreeMap<String, LastUse> {
         let mut entries = self.shared.entries.lock();
         entries.record_uses();
         mem::take(&mut entries.uses)

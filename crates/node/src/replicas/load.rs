@@ -16,7 +16,7 @@ const PARTITIONS_MAX: usize = 256;
 
 /// The load meter of one replica. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct LoadMeter(Arc<Shared>);
+pub struct LoadMeter(Arc<Shared>);
 
 #[derive(Debug, Default)]
 struct Shared {
@@ -26,20 +26,20 @@ struct Shared {
 
 /// The work of a shard's leader since the previous sample.
 #[derive(Debug, Default)]
-pub(crate) struct LoadSample {
+pub struct LoadSample {
     /// Time in which commands were waiting to be proposed, or were in flight but not on the wire.
-    pub(crate) busy: Duration,
-    pub(crate) entries: u64,
-    pub(crate) commands: u64,
-    pub(crate) messages: u64,
-    pub(crate) partitions: BTreeMap<PartitionId, Inflow>,
+    pub busy: Duration,
+    pub entries: u64,
+    pub commands: u64,
+    pub messages: u64,
+    pub partitions: BTreeMap<PartitionId, Inflow>,
 }
 
 /// The messages that were added to a partition.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Inflow {
-    pub(crate) messages: u64,
-    pub(crate) bytes: u64,
+pub struct Inflow {
+    pub messages: u64,
+    pub bytes: u64,
 }
 
 impl LoadMeter {
@@ -58,16 +58,16 @@ impl LoadMeter {
     }
 
     /// Returns the measurements since the previous call.
-    pub(crate) fn take_sample(&self) -> LoadSample {
+    pub fn take_sample(&self) -> LoadSample {
         std::mem::take(&mut self.0.sample.lock())
     }
 
     /// Returns the latest report for gossip, if there is one.
-    pub(crate) fn report(&self) -> Option<ShardLoad> {
+    pub fn report(&self) -> Option<ShardLoad> {
         self.0.report.lock().clone()
     }
 
-    pub(crate) fn set_report(&self, report: ShardLoad) {
+    pub fn set_report(&self, report: ShardLoad) {
         *self.0.report.lock() = Some(report);
     }
 }

@@ -21,30 +21,30 @@ use crate::quotas::AccountQuotas;
 use crate::restore_fence::RestoreFence;
 
 #[derive(Clone)]
-pub(crate) struct GroupParts {
-    pub(crate) node: NodeId,
-    pub(crate) store: StateStore,
-    pub(crate) log: Log,
-    pub(crate) scratch: PathBuf,
-    pub(crate) timings: Timings,
-    pub(crate) apply_on: ApplyOn,
-    pub(crate) log_bytes_kept: u64,
-    pub(crate) limits: Limits,
-    pub(crate) clocks: ClusterClock,
-    pub(crate) entropy: Arc<dyn Entropy>,
-    pub(crate) on_fatal: FatalHook,
-    pub(crate) transport: Arc<RaftTransport>,
-    pub(crate) view: ClusterView,
-    pub(crate) membership: MembershipSender,
-    pub(crate) fence: RestoreFence,
+pub struct GroupParts {
+    pub node: NodeId,
+    pub store: StateStore,
+    pub log: Log,
+    pub scratch: PathBuf,
+    pub timings: Timings,
+    pub apply_on: ApplyOn,
+    pub log_bytes_kept: u64,
+    pub limits: Limits,
+    pub clocks: ClusterClock,
+    pub entropy: Arc<dyn Entropy>,
+    pub on_fatal: FatalHook,
+    pub transport: Arc<RaftTransport>,
+    pub view: ClusterView,
+    pub membership: MembershipSender,
+    pub fence: RestoreFence,
     /// See [`ShardContext::routing`](crate::shards::ShardContext::routing).
-    pub(crate) routing: watch::Sender<()>,
-    pub(crate) metrics: Arc<NodeMetrics>,
-    pub(crate) quotas: Arc<AccountQuotas>,
-    pub(crate) damage: Arc<Damage>,
-    pub(crate) formats: StorageFormats,
+    pub routing: watch::Sender<()>,
+    pub metrics: Arc<NodeMetrics>,
+    pub quotas: Arc<AccountQuotas>,
+    pub damage: Arc<Damage>,
+    pub formats: StorageFormats,
     /// Creates the hook that completes the incoming snapshots of one shard.
-    pub(crate) snapshot_repair: Arc<dyn Fn() -> Arc<dyn SnapshotRepair> + Send + Sync>,
+    pub snapshot_repair: Arc<dyn Fn() -> Arc<dyn SnapshotRepair> + Send + Sync>,
 }
 
 impl GroupParts {
@@ -69,12 +69,12 @@ impl GroupParts {
     }
 
     /// Returns `true` if the log contains a replica of `group` that has not been deleted.
-    pub(crate) fn has_replica(&self, group: GroupId) -> bool {
+    pub fn has_replica(&self, group: GroupId) -> bool {
         self.log.live_groups().contains(&group)
     }
 
     /// Deletes the log and the rows of a replica that has stopped.
-    pub(crate) async fn delete_replica(
+    pub async fn delete_replica(
         &self,
         group: GroupId,
         settled_index: u64,

@@ -11,7 +11,7 @@ use tokio::sync::watch;
 
 /// Cheap to clone.
 #[derive(Clone, Debug)]
-pub(crate) struct StorageFormats {
+pub struct StorageFormats {
     store: StateStore,
     log: Log,
     /// Whether the node has learned the feature level of its cluster.
@@ -20,7 +20,7 @@ pub(crate) struct StorageFormats {
 }
 
 impl StorageFormats {
-    pub(crate) fn new(store: StateStore, log: Log) -> StorageFormats {
+    pub fn new(store: StateStore, log: Log) -> StorageFormats {
         StorageFormats {
             store,
             log,
@@ -31,7 +31,7 @@ impl StorageFormats {
 
     /// Enables the formats of a level that the node has stored durably, or that its cluster was
     /// bootstrapped with.
-    pub(crate) fn enable(&self, level: u32) {
+    pub fn enable(&self, level: u32) {
         if Feature::Repair.is_enabled_at(level) {
             self.store.enable_stubs(describe_row);
             self.log.enable_seals();
@@ -47,7 +47,7 @@ impl StorageFormats {
         self.has_stubs.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn mark_known(&self) {
+    pub fn mark_known(&self) {
         self.is_known
             .send_if_modified(|it| !std::mem::replace(it, true));
     }

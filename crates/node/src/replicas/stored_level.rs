@@ -7,20 +7,20 @@ use squorum_store::{StateStore, Store};
 /// Tracks the metadata group's feature level as of the last time this node flushed it to disk.
 /// Cheap to clone.
 #[derive(Clone, Debug)]
-pub(crate) struct StoredLevel(Arc<AtomicU32>);
+pub struct StoredLevel(Arc<AtomicU32>);
 
 impl StoredLevel {
-    pub(crate) fn new(level: u32) -> StoredLevel {
+    pub fn new(level: u32) -> StoredLevel {
         StoredLevel(Arc::new(AtomicU32::new(level)))
     }
 
-    pub(crate) fn get(&self) -> u32 {
+    pub fn get(&self) -> u32 {
         self.0.load(Ordering::Relaxed)
     }
 
     /// Flushes the state store to make `level` durable. The local metadata replica must already
     /// have reached `level`.
-    pub(crate) async fn store(&self, level: u32, store: &StateStore, apply_on: ApplyOn) {
+    pub async fn store(&self, level: u32, store: &StateStore, apply_on: ApplyOn) {
         if level <= self.get() {
             return;
         }

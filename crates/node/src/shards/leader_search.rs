@@ -37,7 +37,7 @@ pub(super) struct LeaderHint {
 }
 
 impl LeaderHint {
-    pub(super) fn get(&self) -> Leadership {
+    pub(crate) fn get(&self) -> Leadership {
         *self.leadership.borrow()
     }
 

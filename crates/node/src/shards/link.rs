@@ -25,7 +25,7 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// because the leader checks every request.
 pub struct Link {
     pub id: ShardId,
-    pub(crate) context: ShardContext,
+    pub context: ShardContext,
     // This lock is only held to copy or replace the value.
     local: RwLock<Local>,
     pub(super) hint: LeaderHint,
@@ -40,7 +40,7 @@ struct Local {
 }
 
 impl Link {
-    pub(super) fn new(id: ShardId, context: ShardContext) -> Link {
+    pub fn new(id: ShardId, context: ShardContext) -> Link {
         Link {
             id,
             context,
@@ -51,21 +51,21 @@ impl Link {
         }
     }
 
-    pub(crate) fn group_id(&self) -> GroupId {
+    pub fn group_id(&self) -> GroupId {
         GroupId::for_shard(self.id)
     }
 
-    pub(crate) fn node(&self) -> NodeId {
+    pub fn node(&self) -> NodeId {
         self.context.view.node()
     }
 
     /// Returns the local replica, which may still be empty or may have left the group.
-    pub(crate) fn replica(&self) -> Option<Arc<Replica>> {
+    pub fn replica(&self) -> Option<Arc<Replica>> {
         self.local.read().replica.clone()
     }
 
     /// Returns the local replica if the leader is keeping it up to date.
-    pub(crate) fn current_replica(&self) -> Option<Arc<Replica>> {
+    pub fn current_replica(&self) -> Option<Arc<Replica>> {
         self.with_current(Arc::clone)
     }
 
@@ -79,7 +79,7 @@ impl Link {
     }
 
     /// Replaces the local replica, and records whether the gateway may rely on it.
-    pub(crate) fn set_replica(&self, replica: Option<Arc<Replica>>, is_current: bool) {
+    pub fn set_replica(&self, replica: Option<Arc<Replica>>, is_current: bool) {
         let is_current = is_current && replica.is_some();
         let local = Local {
             replica,
@@ -120,7 +120,7 @@ impl Link {
 
     /// Asks the shard's replicas for their leader in the background, unless the local replica is
     /// current. Call this when the known leader rejects a request or is slow to respond.
-    pub(crate) fn search_leader(&self) {
+    pub fn search_leader(&self) {
         if !self.local.read().is_current {
             self.hint.request_search();
         }
@@ -143,7 +143,7 @@ impl Link {
     }
 
     /// Returns `false` if the shard has just been added and cannot store queues yet.
-    pub(crate) fn is_open(&self) -> bool {
+    pub fn is_open(&self) -> bool {
         self.context.membership.get().placement.is_open(self.id)
     }
 
@@ -174,7 +174,7 @@ impl Link {
     }
 
     /// Returns `true` if this node is the leader and holds a valid lease.
-    pub(crate) fn can_serve_locally(&self) -> bool {
+    pub fn can_serve_locally(&self) -> bool {
         self.with_current(|replica| replica.group.can_serve_locally()) == Some(true)
     }
 
@@ -196,7 +196,7 @@ impl Link {
     }
 
     /// Returns the last known status of a partition that clients are polling.
-    pub(crate) fn status(&self, partition: PartitionId) -> PartitionStatus {
+    pub fn status(&self, partition: PartitionId) -> PartitionStatus {
         let local = self.with_current(|replica| replica.readiness.status(partition));
         local.unwrap_or_else(|| self.mirror.index_for(partition).status(partition))
     }

@@ -33,6 +33,6 @@ pub use self::replica::Replica;
 pub(crate) use self::route::{Route, RouteError};
 pub(crate) use self::session::{GatewaySession, Sharing};
 pub use self::session::{Pacing, SessionHandle};
-pub(crate) use self::table::ShardContext;
+pub use self::table::ShardContext;
 pub use self::table::Shards;
-pub(crate) use self::work::WorkDriver;
+pub use self::work::WorkDriver;

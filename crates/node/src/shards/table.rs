@@ -16,21 +16,21 @@ use crate::restore_fence::RestoreFence;
 
 /// The parts of the node that every shard handle uses.
 #[derive(Clone)]
-pub(crate) struct ShardContext {
-    pub(crate) membership: MembershipWatch,
-    pub(crate) view: ClusterView,
-    pub(crate) leaders: LeaderClient,
-    pub(crate) delays: Delays,
-    pub(crate) entropy: Arc<dyn Entropy>,
-    pub(crate) fence: RestoreFence,
-    pub(crate) metrics: Arc<NodeMetrics>,
+pub struct ShardContext {
+    pub membership: MembershipWatch,
+    pub view: ClusterView,
+    pub leaders: LeaderClient,
+    pub delays: Delays,
+    pub entropy: Arc<dyn Entropy>,
+    pub fence: RestoreFence,
+    pub metrics: Arc<NodeMetrics>,
     /// Signaled when a shard starts or stops using its local replica, and when a queue gains
     /// partitions. Waiting polls then register again.
-    pub(crate) routing: watch::Sender<()>,
-    pub(crate) shutdown: watch::Receiver<bool>,
+    pub routing: watch::Sender<()>,
+    pub shutdown: watch::Receiver<bool>,
     /// The feature level that a shard must have before it accepts commands. It is the initial level
     /// of the cluster, but at least the minimum level.
-    pub(crate) required_level: u32,
+    pub required_level: u32,
 }
 
 /// The handles of all shards, each of which is created on first use. Cheap to clone.
@@ -46,7 +46,7 @@ struct Table {
 
 impl Shards {
     /// Creates the table of a cluster that was bootstrapped with `initial_count` shards.
-    pub(crate) fn new(context: ShardContext, initial_count: u16) -> Shards {
+    pub fn new(context: ShardContext, initial_count: u16) -> Shards {
         let slots = 0..initial_count.max(SHARDS_MAX);
         Shards(Arc::new(Table {
             context,
@@ -90,7 +90,7 @@ impl Shards {
     }
 
     /// Returns the handles of all shards in order.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &ShardHandle> {
+    pub fn iter(&self) -> impl Iterator<Item = &ShardHandle> {
         (0..self.count()).filter_map(|id| self.get(ShardId(id)))
     }
 
@@ -102,10 +102,13 @@ impl Shards {
 
     /// Returns a shard that has a live majority, but whose local replica is below the required
     /// feature level.
-    pub(crate) fn unconverted(&self) -> Option<&ShardHandle> {
+    pub fn unconverted(&self) -> Option<&ShardHandle> {
         self.iter().find(|shard| {
             let is_low = |it: Arc<Replica>| it.level() < shard.context.required_level;
-            shard.current_replica().is_some_and(is_low) && shard.is_open() && shard.is_available()
+            shard.current_replica().is_some_and(is_low)
+                && shard.is_open()
+                && shard.is_available()
+                && !shard.context.view.is_cut_off()
         })
     }
 
@@ -129,7 +132,7 @@ impl Shards {
 
     /// Waits until the shards have learned which of this node's receives reached their clients. This
     /// gives up after the time that a failover takes.
-    pub(crate) async fn settle_receives(&self) {
+    pub async fn settle_receives(&self) {
         let settled = async {
             for shard in self.0.handles.iter().filter_map(OnceLock::get) {
                 shard.session.settled().await;
@@ -143,7 +146,7 @@ impl Shards {
 
     /// Waits until no replica is being stopped or deleted, and prevents both until the guard is
     /// dropped.
-    pub(crate) async fn lock_removals(&self) -> MutexGuard<'_, ()> {
+    pub async fn lock_removals(&self) -> MutexGuard<'_, ()> {
         self.0.removals.lock().await
     }
 

@@ -65,7 +65,7 @@ impl Link {
     /// for as long as a request may take.
     ///
     /// The result expires, because a node that is not ready gets no requests that could change it.
-    pub(crate) fn is_unanswered(&self) -> bool {
+    pub fn is_unanswered(&self) -> bool {
         let (limits, failures) = (
             self.context.view.limits(),
             self.unanswered.0.lock().failures,

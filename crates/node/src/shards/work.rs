@@ -2,7 +2,7 @@
 //! the shards.
 //!
 //! The metadata group stores each change as a work item. Normally, the request that made the change
-//! also processes the work item. If that request is interrupted, the [controller](crate::workers)
+//! also processes the work item. If that request is interrupted, the controller
 //! finds the item and finishes it. Every command proposed by this module is idempotent.
 
 use std::collections::BTreeSet;
@@ -49,14 +49,14 @@ impl Drop for ActiveItemGuard {
 
 /// Drives work items to completion. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct WorkDriver {
+pub struct WorkDriver {
     meta: MetaHandle,
     shards: Shards,
     driven: ActiveItems,
 }
 
 impl WorkDriver {
-    pub(crate) fn new(meta: MetaHandle, shards: Shards) -> WorkDriver {
+    pub fn new(meta: MetaHandle, shards: Shards) -> WorkDriver {
         WorkDriver {
             meta,
             shards,
@@ -65,12 +65,12 @@ impl WorkDriver {
     }
 
     /// Returns `true` if a task on this node is already processing `item`.
-    pub(crate) fn is_driven(&self, item: &WorkItem) -> bool {
+    pub fn is_driven(&self, item: &WorkItem) -> bool {
         self.driven.lock().contains(&(item.queue, item.kind))
     }
 
     /// Completes all outstanding work of the given kind for a queue.
-    pub(crate) async fn drive(&self, queue: QueueId, kind: WorkKind) -> Result<(), ServiceError> {
+    pub async fn drive(&self, queue: QueueId, kind: WorkKind) -> Result<(), ServiceError> {
         let _driving = ActiveItemGuard::begin(&self.driven, (queue, kind));
         self.drive_items(queue, kind).await
     }

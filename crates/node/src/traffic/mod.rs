@@ -164,7 +164,7 @@ impl Traffic {
     }
 
     /// Forgets which queue each ID belongs to.
-    pub(crate) fn forget_queues(&self) {
+    pub fn forget_queues(&self) {
         let mut queues = self.queues.write();
         evict(&mut queues, &mut self.counters.lock(), usize::MAX);
     }

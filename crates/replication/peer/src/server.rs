@@ -9,6 +9,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use futures::future::{BoxFuture, Either};
+use futures::stream::BoxStream;
 use futures::stream::{self, Stream};
 use futures::{FutureExt, TryFutureExt};
 use http::{Request, Response};
@@ -55,11 +56,31 @@ const GRACE: Duration = Duration::from_millis(500);
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(10);
 
 /// Serves `services` until `shutdown` completes, then waits briefly for in-flight calls to finish.
-pub async fn serve(
+pub fn serve(
     peers: Peers,
-    incoming: impl Stream<Item = io::Result<BoxedIo>> + Send,
+    incoming: impl Stream<Item = io::Result<BoxedIo>> + Send + 'static,
     services: Services,
-    shutdown: impl Future<Output = ()> + Send,
+    shutdown: impl Future<Output = ()> + Send + 'static,
+) -> BoxFuture<'static, ()> {
+    serve_boxed(peers, Box::pin(incoming), services, Box::pin(shutdown))
+}
+
+/// Not generic, so that the server is compiled once, with this crate's optimization level.
+#[inline(never)]
+fn serve_boxed(
+    peers: Peers,
+    incoming: BoxStream<'static, io::Result<BoxedIo>>,
+    services: Services,
+    shutdown: BoxFuture<'static, ()>,
+) -> BoxFuture<'static, ()> {
+    Box::pin(run(peers, incoming, services, shutdown))
+}
+
+async fn run(
+    peers: Peers,
+    incoming: BoxStream<'static, io::Result<BoxedIo>>,
+    services: Services,
+    shutdown: BoxFuture<'static, ()>,
 ) {
     let connections_max = services.connections_max();
     let service = HandshakeCheck {

@@ -16,7 +16,7 @@ mod findings;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use squorum_admin::{AdminState, DeclaredResources, Running};
+use squorum_admin::{AdminState, DeclaredResources};
 use squorum_node::Finding;
 use squorum_resources::{Action, Change, Kind, Pairing, RequestFailed, Scope, Target};
 use tokio::sync::watch;

@@ -18,7 +18,8 @@ mod recent_writes;
 use std::sync::Arc;
 use std::time::Duration;
 
-use squorum_node::{AvailabilityProbe, Ballast};
+use squorum_host::Ballast;
+use squorum_node::AvailabilityProbe;
 use squorum_peer::Dialer;
 use squorum_types::Entropy;
 use tokio::sync::watch;

@@ -155,7 +155,7 @@ pub struct History {
     /// The requests that failed as unavailable or were interrupted, and the reasons.
     pub failures: Vec<(Interval, String)>,
     /// The periods in which a fault may have made single shards unavailable. They are recorded only
-    /// for clusters with a replication factor, which keep serving the other shards.
+    /// for clusters with more nodes than replicas, which keep serving the other shards.
     pub outages: Vec<Interval>,
     /// The IDs of the messages that were damaged on some replica. A receive may skip them.
     pub damaged: BTreeSet<String>,

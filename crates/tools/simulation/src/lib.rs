@@ -27,6 +27,7 @@
 //! - `distance`: the round trips that a request takes ([`queues::distance`])
 //! - `controls`: the limits, pauses and retry delays of a queue ([`queues::controls`])
 //! - `schedules`: every run of a schedule is enqueued exactly once ([`backups::schedules`])
+//! - `conversion`: a cluster of an earlier release gets its level and its factor ([`queues::conversion`])
 //!
 //! `scripts/simulate` runs a campaign for each layer and prints statistics.
 //! A campaign of 100 or more seeds fails if any type of fault was never injected.

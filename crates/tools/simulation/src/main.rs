@@ -11,7 +11,7 @@ use clap::{Parser, ValueEnum};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use squorum_simulation::oracle::Rule;
-use squorum_simulation::queues::{controls, damage, distance, partial, scale};
+use squorum_simulation::queues::{controls, conversion, damage, distance, partial, scale};
 use squorum_simulation::world::MACHINES_MAX;
 use squorum_simulation::{Trace, assertions, backups, ledger, queues, threads};
 use tracing_subscriber::EnvFilter;
@@ -75,6 +75,8 @@ enum Layer {
     Controls,
     /// Schedules through updates, deletes, clock steps and restores
     Schedules,
+    /// The conversion of a cluster of an earlier release, while one member is cut off
+    Conversion,
     /// The traffic between the nodes of a cluster without clients
     Idle,
 }
@@ -92,6 +94,7 @@ impl Layer {
             Layer::Distance => "distance",
             Layer::Controls => "controls",
             Layer::Schedules => "schedules",
+            Layer::Conversion => "conversion",
             Layer::Idle => "idle",
         }
     }
@@ -170,6 +173,7 @@ fn run(seed: u64, arguments: &Arguments) -> anyhow::Result<()> {
         Layer::Distance => distance::run(seed, trace),
         Layer::Controls => controls::run(seed, trace),
         Layer::Schedules => backups::schedules::run(seed, trace),
+        Layer::Conversion => conversion::run(seed, trace),
         Layer::Idle => scale::idle::run(seed, arguments.nodes.unwrap_or(MACHINES_MAX), trace),
     };
     report.violations.extend(threads::violation());

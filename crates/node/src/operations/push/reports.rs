@@ -13,7 +13,7 @@ const PROBLEMS_MAX: usize = 8;
 
 impl Gateway {
     /// Returns the summary that this node sends to the other members.
-    pub(crate) fn push_report(&self) -> PushReport {
+    pub fn push_report(&self) -> PushReport {
         let (problems, problem_count) = self.push.activity.problems(PROBLEMS_MAX);
         let ports = self.push.settings.own_ports.iter();
         let mut drops = self.local_drops(PROBLEMS_MAX + 1);

@@ -30,7 +30,7 @@ pub(super) struct Registration<'a> {
 }
 
 impl<'a> Registration<'a> {
-    pub(super) fn new(
+    pub(crate) fn new(
         gateway: &'a Gateway,
         queue: &QueueInfo,
         partitions: &[PartitionId],

@@ -85,7 +85,7 @@ impl Prepared {
     }
 
     /// Returns the message group ID of a FIFO message, or an empty string for a standard queue.
-    pub(super) fn group_id(&self) -> &str {
+    pub(crate) fn group_id(&self) -> &str {
         &self.message.group_id
     }
 

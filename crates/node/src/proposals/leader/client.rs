@@ -37,11 +37,11 @@ const TIMEOUT_MIN: Duration = Duration::from_millis(100);
 /// A client for the gateway service of other nodes. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct LeaderClient {
-    pub(crate) peers: Peers,
+    pub peers: Peers,
 }
 
 impl LeaderClient {
-    pub(crate) fn new(peers: Peers) -> LeaderClient {
+    pub fn new(peers: Peers) -> LeaderClient {
         LeaderClient { peers }
     }
 

@@ -25,7 +25,7 @@ pub(super) struct Confirmations {
 }
 
 impl Confirmations {
-    pub(super) fn new() -> Confirmations {
+    pub(crate) fn new() -> Confirmations {
         Confirmations {
             created_at: Instant::now(),
             at: watch::Sender::default(),
@@ -55,7 +55,7 @@ impl MetaHandle {
 
     /// Like [`confirm`](Self::confirm), but relies on the leader's lease. Every node calls this
     /// several times per second, so it must not cost the leader a round of heartbeats.
-    pub(crate) async fn confirm_by_lease(&self) -> Result<(), ServiceError> {
+    pub async fn confirm_by_lease(&self) -> Result<(), ServiceError> {
         self.confirm_with(ConfirmMetaRequest { by_lease: true })
             .await
     }

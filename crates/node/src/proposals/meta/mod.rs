@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use prost::Message;
 use squorum_cluster::{ClusterView, LogClock};
 use squorum_consensus::Group;
@@ -53,8 +54,8 @@ pub struct MetaHandle {
     pub group: Group<AppliedCommand>,
     /// Private, because borrowing it twice in one statement would deadlock with a commit.
     feature_level: watch::Receiver<u32>,
-    pub(crate) stored_level: StoredLevel,
-    pub(crate) identities: IdentityCache,
+    pub stored_level: StoredLevel,
+    pub identities: IdentityCache,
     pub fence: RestoreFence,
     pub gate: ProposalGate,
     confirmed: Confirmations,
@@ -72,53 +73,56 @@ pub struct MetaHandle {
 }
 
 impl MetaHandle {
-    pub(crate) async fn start(
-        parts: &GroupParts,
-        leaders: &LeaderClient,
-    ) -> Result<MetaHandle, NodeError> {
-        let (directory, identities) = (Directory::default(), IdentityCache::default());
-        let notifiers = TaskNotifiers {
-            routing: parts.routing.clone(),
-            ..TaskNotifiers::default()
-        };
-        let recent = RecentOutcomes::default();
-        let log_clock = LogClock::new(parts.clocks.clone());
-        let state = MetaState::open(
-            &parts.store,
-            (
-                directory.clone(),
-                identities.clone(),
-                parts.quotas.metadata.clone(),
-            ),
-            notifiers.clone(),
-            recent.clone(),
-            parts.membership.clone(),
-            log_clock.clone(),
-            parts.fence.clone(),
-        )?;
-        let feature_level = state.watch_feature_level();
-        // No entries have been applied since startup, so the current feature level is the one that
-        // is stored on disk.
-        let stored_level = StoredLevel::new(*feature_level.borrow());
-        let group = parts.start_group(GroupId::META, state).await?;
-        Ok(MetaHandle {
-            group,
-            feature_level,
-            stored_level,
-            identities,
-            fence: parts.fence.clone(),
-            gate: ProposalGate::default(),
-            confirmed: Confirmations::new(),
-            store: parts.store.clone(),
-            directory,
-            recent,
-            log_clock,
-            entropy: Arc::clone(&parts.entropy),
-            notifiers,
-            idle_work_version: Arc::new(AtomicU64::new(u64::MAX)),
-            leaders: leaders.clone(),
-            view: parts.view.clone(),
-            region_mismatches: RegionMismatchLog::default(),
+    #[inline(never)]
+    pub fn start<'a>(
+        parts: &'a GroupParts,
+        leaders: &'a LeaderClient,
+    ) -> BoxFuture<'a, Result<MetaHandle, NodeError>> {
+        Box::pin(async move {
+            let (directory, identities) = (Directory::default(), IdentityCache::default());
+            let notifiers = TaskNotifiers {
+                routing: parts.routing.clone(),
+                ..TaskNotifiers::default()
+            };
+            let recent = RecentOutcomes::default();
+            let log_clock = LogClock::new(parts.clocks.clone());
+            let state = MetaState::open(
+                &parts.store,
+                (
+                    directory.clone(),
+                    identities.clone(),
+                    parts.quotas.metadata.clone(),
+                ),
+                notifiers.clone(),
+                recent.clone(),
+                parts.membership.clone(),
+                log_clock.clone(),
+                parts.fence.clone(),
+            )?;
+            let feature_level = state.watch_feature_level();
+            // No entries have been applied since startup, so the current feature level is the one that
+            // is stored on disk.
+            let stored_level = StoredLevel::new(*feature_level.borrow());
+            let group = parts.start_group(GroupId::META, state).await?;
+            Ok(MetaHandle {
+                group,
+                feature_level,
+                stored_level,
+                identities,
+                fence: parts.fence.clone(),
+                gate: ProposalGate::default(),
+                confirmed: Confirmations::new(),
+                store: parts.store.clone(),
+                directory,
+                recent,
+                log_clock,
+                entropy: Arc::clone(&parts.entropy),
+                notifiers,
+                idle_work_version: Arc::new(AtomicU64::new(u64::MAX)),
+                leaders: leaders.clone(),
+                view: parts.view.clone(),
+                region_mismatches: RegionMismatchLog::default(),
+            })
         })
     }
 
@@ -354,7 +358,7 @@ impl MetaHandle {
         level.min(self.level())
     }
 
-    pub(crate) fn cluster(&self) -> Result<Option<Cluster>, NodeError> {
+    pub fn cluster(&self) -> Result<Option<Cluster>, NodeError> {
         Ok(read::cluster(&self.store)?)
     }
 
@@ -379,7 +383,7 @@ impl MetaHandle {
         read::work_item(&self.store, queue, kind).map_err(failed_read)
     }
 
-    pub(crate) fn work(
+    pub fn work(
         &self,
         after: Option<(QueueId, WorkKind)>,
         count_max: usize,
@@ -429,7 +433,7 @@ impl MetaHandle {
     }
 
     /// Waits until there may be new work items for the controller.
-    pub(crate) async fn new_work(&self) {
+    pub async fn new_work(&self) {
         self.notifiers.work.notified().await;
     }
 
@@ -439,7 +443,7 @@ impl MetaHandle {
     }
 
     /// Makes the controller and the mover look for work.
-    pub(crate) fn wake_workers(&self) {
+    pub fn wake_workers(&self) {
         self.notifiers.work.notify_one();
         self.notifiers.moves.notify_one();
     }

@@ -21,7 +21,7 @@ pub(super) struct RegionMismatchLog {
 
 impl RegionMismatchLog {
     /// Logs a warning if a queue with the same name as `missing` exists in other regions.
-    pub(super) fn report(&self, store: &StateStore, missing: &QueueKey) {
+    pub(crate) fn report(&self, store: &StateStore, missing: &QueueKey) {
         let mut logged_at = self.logged_at.lock();
         if logged_at.is_some_and(|at| at.elapsed() < PAUSE) {
             return;

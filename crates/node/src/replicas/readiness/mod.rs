@@ -181,7 +181,7 @@ impl ReadinessIndex {
         slot.is_some_and(|slot| !slot.waiters.is_empty() && slot.status.deliverable == 0)
     }
 
-    pub(crate) fn status(&self, partition: PartitionId) -> PartitionStatus {
+    pub fn status(&self, partition: PartitionId) -> PartitionStatus {
         let inner = self.shared.inner.lock();
         inner
             .partitions
@@ -307,7 +307,7 @@ impl ReadinessIndex {
     }
 
     /// Returns the message counts of each queue, summed over its partitions in this shard.
-    pub(crate) fn queues(&self) -> BTreeMap<QueueId, ReadinessTotals> {
+    pub fn queues(&self) -> BTreeMap<QueueId, ReadinessTotals> {
         let mut queues: BTreeMap<_, ReadinessTotals> = BTreeMap::new();
         self.walk(|partition, status| queues.entry(partition.queue).or_default().add(status));
         queues
@@ -324,7 +324,7 @@ impl ReadinessIndex {
     }
 
     /// Returns the partitions that contain the most messages, up to a maximum of `count`.
-    pub(crate) fn largest(&self, count: usize) -> Vec<PartitionId> {
+    pub fn largest(&self, count: usize) -> Vec<PartitionId> {
         let mut largest = BTreeSet::new();
         self.walk(|partition, status| {
             largest.insert((status.messages(), partition));

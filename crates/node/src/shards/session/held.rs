@@ -22,7 +22,7 @@ pub(super) struct HeldRequests<R> {
 }
 
 impl<R> HeldRequests<R> {
-    pub(super) fn new(now: Instant) -> Self {
+    pub(crate) fn new(now: Instant) -> Self {
         HeldRequests {
             requests: Vec::new(),
             deadline: now,

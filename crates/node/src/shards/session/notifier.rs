@@ -20,7 +20,7 @@ impl QueueNotifier {
     }
 
     /// Sets the queue length to wait for. `None` disables notifications.
-    pub(super) fn set(&self, target: Option<usize>) {
+    pub(crate) fn set(&self, target: Option<usize>) {
         self.target.store(target.unwrap_or(0), Ordering::SeqCst);
     }
 

@@ -18,6 +18,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::StreamExt;
+use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use squorum_peer::{Connection, Lane, MESSAGE_BYTES_MAX, Peers};
 use squorum_proto::cluster as proto;
@@ -69,12 +70,15 @@ impl Gossip {
     }
 
     /// Runs until `shutdown` is signaled.
-    pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        tokio::select! {
-            () = self.poll_all_members() => {}
-            () = self.publish_liveness() => {}
-            () = stopped(&mut shutdown) => {}
-        }
+    #[inline(never)]
+    pub fn run(self, mut shutdown: watch::Receiver<bool>) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            tokio::select! {
+                () = self.poll_all_members() => {}
+                () = self.publish_liveness() => {}
+                () = stopped(&mut shutdown) => {}
+            }
+        })
     }
 
     async fn poll_all_members(&self) {

@@ -235,7 +235,8 @@ impl ClusterView {
     /// a node that has just started does not skip any group.
     pub fn is_group_available(&self, group: GroupId) -> bool {
         let members = self.inner.members.lock();
-        let Some(group) = members.membership.placement.group(group) else {
+        let group = members.membership.placement.group(group);
+        let Some(group) = group.filter(|_| !members.membership.is_fully_replicated()) else {
             return true;
         };
         let now = Instant::now();

@@ -190,7 +190,8 @@ impl Cluster {
         while world.now_ms() < end_ms {
             step(world, end_ms, "been healed")?;
             let is_due = |at_ms: &mut u64| {
-                world.now_ms() >= begin_ms + *at_ms && members::are_all_active(world.machines())
+                world.now_ms() >= begin_ms + *at_ms
+                    && members::all_store_everything(world.machines())
             };
             if disk_loss_ms.take_if(is_due).is_some() {
                 let node = random.below(plan.names.len() as u64) as usize;

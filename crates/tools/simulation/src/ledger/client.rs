@@ -31,7 +31,12 @@ struct Client {
 
 /// Runs the clients. Once all faults have been healed, each client commits one last entry to every
 /// Raft group and exits.
-pub(super) async fn run(shared: Shared, seed: u64, trace: Trace) -> turmoil::Result {
+pub(super) async fn run(
+    shared: Shared,
+    seed: u64,
+    slows_leader: bool,
+    trace: Trace,
+) -> turmoil::Result {
     let mut random = Random::new(seed);
     let mut clients = JoinSet::new();
     for number in 0..CLIENTS {
@@ -46,13 +51,16 @@ pub(super) async fn run(shared: Shared, seed: u64, trace: Trace) -> turmoil::Res
         clients.spawn(client.run());
     }
     while let Some(ended) = clients.join_next().await {
-        ended?;
+        let mut client = ended?;
+        if slows_leader && clients.is_empty() {
+            client.outlast_slow_leader().await;
+        }
     }
     Ok(())
 }
 
 impl Client {
-    async fn run(mut self) {
+    async fn run(mut self) -> Client {
         while !self.shared.is_healed.load(Ordering::Relaxed) {
             let pause_ms = self.random.below(40);
             sleep(Duration::from_millis(pause_ms)).await;
@@ -70,6 +78,25 @@ impl Client {
         for group in 0..GROUPS.len() {
             while !self.propose(group).await {
                 sleep(RETRY_PAUSE).await;
+            }
+        }
+        self
+    }
+
+    /// Keeps a leader with slow links busy until another node has replaced it. No balancer runs in
+    /// this layer, so the leader must give up by itself.
+    async fn outlast_slow_leader(&mut self) {
+        while !self.propose(0).await {
+            sleep(RETRY_PAUSE).await;
+        }
+        let slow = self.leaders[0];
+        *self.shared.slow_leader.lock() = Some(slow);
+        for node in (0..NODE_NAMES.len()).cycle() {
+            self.leaders[0] = node;
+            match self.propose(0).await {
+                true if node != slow => return,
+                false if node == slow => sleep(RETRY_PAUSE).await,
+                _ => {}
             }
         }
     }

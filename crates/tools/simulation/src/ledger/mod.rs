@@ -22,13 +22,15 @@ use crate::oracle::{Rule, Violation};
 use crate::replicas::Replicas;
 use crate::report::Report;
 use crate::trace::event;
-use crate::world::{self, NODE_NAMES, World};
+use crate::world::{self, Fault, LinkFault, NODE_NAMES, World};
 
 const GROUPS: [GroupId; 2] = [GroupId(1), GroupId(2)];
 /// Delay before the first fault, which gives the groups time to elect leaders.
 const QUIET_MS: u64 = 500;
 /// Maximum time for the replicas to converge after all faults have been healed.
 const HEALING_MS_MAX: u64 = 10_000;
+/// One of this many seeds ends by slowing down the links of a leader.
+const SLOW_LEADER_INTERVAL: u64 = 4;
 
 /// A request from a client to a node.
 #[derive(Debug)]
@@ -96,6 +98,8 @@ struct Shared {
     /// Set when all faults have been healed. Each client then commits one more entry to every group
     /// and exits.
     is_healed: Arc<std::sync::atomic::AtomicBool>,
+    /// A leader whose links the driver is to slow down.
+    slow_leader: Arc<Mutex<Option<usize>>>,
 }
 
 /// Runs the simulation for one seed.
@@ -111,12 +115,24 @@ pub fn run(seed: u64, trace: Trace) -> Report {
         let shared = shared.clone();
         move |machine| node::run(machine, shared.clone())
     };
-    let clients = client::run(shared.clone(), random.next_u64(), trace.clone());
+    let slows_leader = seed % SLOW_LEADER_INTERVAL == SLOW_LEADER_INTERVAL - 1;
+    let clients = client::run(
+        shared.clone(),
+        random.next_u64(),
+        slows_leader,
+        trace.clone(),
+    );
     let mut world = World::new(&NODE_NAMES, &mut random, trace.clone(), software, clients);
     world.plan(faults);
     let mut replicas = Replicas::new(GROUPS);
     let mut violations = Vec::new();
-    if let Err(violation) = drive(&mut world, &mut replicas, &shared, faults_until_ms) {
+    if let Err(violation) = drive(
+        &mut world,
+        &mut replicas,
+        &shared,
+        faults_until_ms,
+        &mut random,
+    ) {
         violations.push(violation);
     }
     let ledgers = shared.ledgers.lock().clone();
@@ -140,8 +156,9 @@ fn drive(
     replicas: &mut Replicas,
     shared: &Shared,
     faults_until_ms: u64,
+    random: &mut Random,
 ) -> Result<(), Violation> {
-    let mut healed_ms = None;
+    let (mut healed_ms, mut is_slow) = (None, false);
     loop {
         let done = world.step()?;
         let now_ms = world.now_ms();
@@ -152,6 +169,13 @@ fn drive(
                 .store(true, std::sync::atomic::Ordering::Relaxed);
             healed_ms = Some(now_ms);
         }
+        if let Some(node) = shared.slow_leader.lock().take() {
+            // The leader loses its lease, but its heartbeats still prevent an election.
+            let latency_ms = 92 + random.below(25);
+            let (kind, for_ms) = (LinkFault::Slow { latency_ms }, 2 * HEALING_MS_MAX);
+            world.inject(Fault::Isolate { node, kind, for_ms });
+            (healed_ms, is_slow) = (Some(now_ms), true);
+        }
         // Check for convergence again on every step instead of remembering an earlier result. The
         // replicas must agree after the last entry has been committed, not just at some earlier
         // point.
@@ -160,12 +184,12 @@ fn drive(
             return Ok(());
         }
         if healed_ms.is_some_and(|at_ms| now_ms > at_ms + HEALING_MS_MAX) {
-            let what = if done {
-                "the replicas have not converged"
-            } else {
-                "some clients still cannot commit an entry to every group"
+            let what = match (done, is_slow) {
+                (true, _) => "the replicas have not converged",
+                (false, true) => "a leader without a lease has not been replaced",
+                (false, false) => "some clients still cannot commit an entry to every group",
             };
-            let text = format!("{HEALING_MS_MAX} ms after all faults were healed, {what}");
+            let text = format!("at {now_ms} ms, {what}");
             return Err(Violation::new(Rule::Liveness, text));
         }
     }

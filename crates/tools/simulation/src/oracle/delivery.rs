@@ -66,7 +66,7 @@ pub(super) fn check(
 /// Returns `true` if a delivery from a standard queue may have ended before one of its visibility
 /// changes was applied, so that the receive in the interval `later` could get the message.
 ///
-/// That receive must have begun before the change returned, unless the change may have been discarded.
+/// That receive must have begun before the change returned.
 fn is_changed_late(
     received: &Received,
     message: &Message<'_>,
@@ -79,7 +79,7 @@ fn is_changed_late(
     received.group.is_none()
         && intervals.any(|it| {
             let end_ms = earliest_end_ms(received, message, it.began_ms.saturating_sub(1));
-            (later.began_ms <= it.ended_ms || rules.discards_late_changes)
+            later.began_ms <= it.ended_ms
                 && it.began_ms <= until_ms
                 && end_ms <= it.ended_ms.min(until_ms) + rules.clock_skew_ms
         })

@@ -47,9 +47,6 @@ impl fmt::Display for Violation {
 pub struct OracleOptions {
     /// Whether a log entry may move only about one message to another queue.
     pub(crate) has_low_move_limit: bool,
-    /// Whether the run starts below `Feature::OlderHandleChanges`, where undoing a receive discards a
-    /// visibility change that followed the end of an earlier delivery.
-    pub(crate) discards_late_changes: bool,
     /// Whether the run starts below `Feature::ConfirmedReceives`, where a receive cannot be undone once
     /// its visibility timeout has expired.
     pub(crate) counts_unconfirmed_receives: bool,

@@ -60,6 +60,9 @@ pub enum Rule {
     Leaders,
     /// An undisturbed cluster settles on a placement that keeps the replication factor and the zone rule
     Placement,
+    /// A shard accepts commands only from the minimum feature level, and leaves the first level only
+    /// after every member has stored a higher one
+    Level,
     /// A request does not fail unless there is a fault, even if replicas move
     Interrupted,
     /// Dead letters are not moved to a disk that has no room

@@ -12,7 +12,6 @@ use crate::history::{
 
 const OPTIONS: OracleOptions = OracleOptions {
     has_low_move_limit: false,
-    discards_late_changes: false,
     counts_unconfirmed_receives: false,
     clock_skew_ms: 20,
     find_ms: 500,
@@ -230,12 +229,8 @@ fn a_previous_consumer_may_end_the_visibility_timeout() {
 }
 
 #[test]
-fn only_an_old_feature_level_may_discard_a_late_extension() {
-    let old_level = OracleOptions {
-        discards_late_changes: true,
-        ..OPTIONS
-    };
-    for (changed_ms, is_late) in [(1_000, false), (2_200, true)] {
+fn an_extension_counts_even_if_it_is_late() {
+    for changed_ms in [1_000, 2_200] {
         let (first, second) = (received(1, 1, 100, None), received(1, 2, 2_300, None));
         let extension = Change::VisibilityTimeout { ms: 2_000 };
         let changes = vec![
@@ -244,7 +239,6 @@ fn only_an_old_feature_level_may_discard_a_late_extension() {
         ];
         let history = history(vec![sent(1, 0, None)], vec![first, second], changes);
         assert_eq!(broken(&history), [Rule::Early]);
-        assert_eq!(check(&history, &old_level).is_empty(), is_late);
     }
 }
 

@@ -1,19 +1,24 @@
 //! The requests that simulated clients send to a node. This module takes the place of the AWS front
 //! end.
 
+use std::iter;
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 
 use squorum_management::{ManagedNode, UpgradeError};
+use squorum_meta::command::{self, CreateQueueOutcome};
+use squorum_meta::{Command, Outcome, QueueKey, RequestId};
 use squorum_node::Gateway;
+use squorum_node::error::unexpected_outcome;
 use squorum_topics::{Publication, Publish, Recipient, SubscriptionId, Topics};
 use squorum_types::service::{
     Authorized, ChangeVisibilityEntry, CreateQueue, MessageError, Messages, MoveTasks, Queues,
     ReceiveRequest, ReceivedMessage, SendEntry, SentMessage, ServiceError, StartMove,
 };
-use squorum_types::{AccountId, Caller, QueueName, Region, ShardId};
+use squorum_types::{AccountId, Caller, DeduplicationScope, QueueArn, QueueName, Region, ShardId};
 use tokio::sync::oneshot;
 
+use super::SHARDS;
 use super::plan::{QueuePlan, arn_of};
 use super::push::{self, PushPlan, Route};
 use super::redrive::Redrive;
@@ -26,6 +31,7 @@ pub(super) type PerMessage<T> = Vec<Result<T, MessageError>>;
 pub(super) enum Call {
     Create {
         queue: Box<QueuePlan>,
+        has_computed_shards: bool,
         respond: ReplySender<()>,
     },
     Send {
@@ -95,7 +101,14 @@ pub(super) enum Call {
 pub(super) async fn serve(node: Arc<ManagedNode>, call: Call) {
     let (caller, gateway) = (caller(), node.gateway());
     match call {
-        Call::Create { queue, respond: to } => {
+        Call::Create {
+            queue,
+            has_computed_shards: true,
+            respond: to,
+        } => respond(to, create_with_computed_shards(gateway, *queue)).await,
+        Call::Create {
+            queue, respond: to, ..
+        } => {
             let request = CreateQueue {
                 name: queue.name,
                 attributes: queue.attributes,
@@ -238,6 +251,45 @@ pub(super) async fn serve(node: Arc<ManagedNode>, call: Call) {
             })
             .await;
         }
+    }
+}
+
+/// Proposes the command with which a cluster without a replication factor created its queues.
+async fn create_with_computed_shards(
+    gateway: &Gateway,
+    queue: QueuePlan,
+) -> Result<(), ServiceError> {
+    let QueueArn {
+        account,
+        region,
+        name,
+    } = arn_of(&queue.name);
+    let mut request_id = RequestId([0; 16]);
+    iter::zip(&mut request_id.0, name.as_str().bytes()).for_each(|(to, byte)| *to = byte);
+    let fifo = queue.attributes.fifo.as_ref();
+    let create = command::CreateQueue {
+        key: QueueKey {
+            account,
+            region,
+            name,
+        },
+        partition_count: match fifo.map(|it| it.deduplication_scope) {
+            Some(DeduplicationScope::Queue) => 1,
+            _ => SHARDS,
+        },
+        shards: Vec::new(),
+        attributes: queue.attributes,
+        given: Default::default(),
+        request_id,
+        tags: Default::default(),
+        controls: None,
+        allows_recent_deletion: false,
+        deduplication_key: 0,
+    };
+    let create = Command::CreateQueue(Box::new(create));
+    match gateway.groups.meta.propose(&create).await? {
+        Outcome::CreateQueue(CreateQueueOutcome::Created(_)) => Ok(()),
+        other => Err(unexpected_outcome(&other)),
     }
 }
 

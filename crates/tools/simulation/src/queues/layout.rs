@@ -9,7 +9,7 @@ pub(super) struct Layout {
     /// Number of machines that bootstrap the cluster. The others join it later.
     pub(super) bootstrap_nodes: usize,
     /// The replication factor at bootstrap.
-    pub(super) replication_factor: Option<ReplicationFactor>,
+    pub(super) replication_factor: ReplicationFactor,
     /// Number of zones, to which the machines are assigned in turn. Zero means that there are none.
     pub(super) zones: usize,
     /// The number of replicas per node up to which shards are added, if it is not the default.
@@ -24,7 +24,7 @@ impl Layout {
     pub(super) const THREE_NODES: Layout = Layout {
         machines: NODE_NAMES.len(),
         bootstrap_nodes: NODE_NAMES.len(),
-        replication_factor: None,
+        replication_factor: ReplicationFactor::Three,
         zones: 0,
         replicas_per_node: None,
         scales_session_limit: false,

@@ -6,9 +6,9 @@ use squorum_meta::{MemberState, read};
 
 use crate::machine::Machine;
 
-/// Returns `true` if every machine is an active member and the cluster has no other members. When
-/// this holds, every node has a full replica.
-pub(crate) fn are_all_active(machines: &[Machine]) -> bool {
+/// Returns `true` if every machine is an active member that votes in every group, and the cluster has
+/// no other members.
+pub(crate) fn all_store_everything(machines: &[Machine]) -> bool {
     let memberships = machines
         .iter()
         .filter_map(|machine| read::membership(&machine.store()).ok());
@@ -22,4 +22,5 @@ pub(crate) fn are_all_active(machines: &[Machine]) -> bool {
         .iter()
         .all(|member| is_active(member.state))
         && membership.active_set() == nodes
+        && (membership.placement.iter()).all(|(_, it)| it.is_settled() && it.replicas == nodes)
 }

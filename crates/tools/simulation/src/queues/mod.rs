@@ -4,6 +4,7 @@ mod body;
 pub(crate) mod call;
 mod client;
 pub mod controls;
+pub mod conversion;
 mod copies;
 pub mod damage;
 pub mod distance;
@@ -215,7 +216,7 @@ fn lose_disks(world: &mut World, losses: &mut VecDeque<DiskLoss>) {
     let Some(loss) = losses.front().filter(|loss| loss.at_ms <= now_ms) else {
         return;
     };
-    if members::are_all_active(world.machines()) {
+    if members::all_store_everything(world.machines()) {
         world.lose_disk(loss.node, loss.down_ms);
         losses.pop_front();
     }

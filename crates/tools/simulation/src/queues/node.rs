@@ -6,10 +6,11 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use squorum_consensus::ApplyOn;
+use squorum_host::NodeParts;
 use squorum_management::ManagedNode;
 use squorum_meta::MEMBERS_MAX;
-use squorum_node::{CheckpointOptions, Disk, DiskSpace, NodeOptions, NodeParts, RebalanceOptions};
-use squorum_types::{FEATURE_LEVEL, Feature, Random};
+use squorum_node::{CheckpointOptions, Disk, DiskSpace, NodeOptions, RebalanceOptions};
+use squorum_types::{FEATURE_LEVEL, Random};
 use tokio::sync::watch;
 
 use super::push::{self, PushPlan};
@@ -72,16 +73,14 @@ pub(super) async fn start(
     let push = shared.plan.push.as_ref().map(PushPlan::settings);
     let layout = shared.plan.layout;
     let seeds = node_names(layout.bootstrap_nodes).iter().copied();
+    let incarnation = machine.next_incarnation();
     let mut options = NodeOptions {
         seeds: seeds.map(address_of).collect(),
         advertise: address_of(machine.name),
         replaces: machine.replaces(),
-        // The first release does not track incarnations.
-        incarnation: Feature::Incarnations
-            .is_enabled_at(feature_level)
-            .then(|| machine.next_incarnation()),
+        incarnation: Some(incarnation),
         shard_count: SHARDS,
-        replication_factor: layout.replication_factor,
+        replication_factor: Some(layout.replication_factor),
         zone: layout.zone(machine.number()),
         // The delays are short enough for the longer faults to trigger repairs.
         rebalance: RebalanceOptions {
@@ -101,7 +100,7 @@ pub(super) async fn start(
         ..NodeOptions::new(machine.node_id(), machine.scratch())
     };
     options.limits.confirmation_wait_ms = CONFIRMATION_WAIT_MS;
-    if options.incarnation.is_none_or(|it| it.boot_count > 1) {
+    if incarnation.boot_count > 1 {
         shared
             .recorder
             .record(|it| it.restarts_ms.push(elapsed_ms()));
@@ -116,8 +115,20 @@ pub(super) async fn start(
     start_process(machine, process, options, SimDialer::default()).await
 }
 
-/// Starts a node on a machine that has just booted.
+/// Starts a node on a machine that has just booted, and waits until it would serve clients.
 pub(crate) async fn start_process(
+    machine: &Machine,
+    process: Process,
+    options: NodeOptions,
+    dialer: SimDialer,
+) -> Result<Arc<ManagedNode>, Box<dyn Error>> {
+    let node = start_unready(machine, process, options, dialer).await?;
+    node.wait_for_shards().await;
+    Ok(node)
+}
+
+/// Like [`start_process`], but returns before the shards have their feature level.
+pub(super) async fn start_unready(
     machine: &Machine,
     mut process: Process,
     options: NodeOptions,

@@ -44,6 +44,9 @@ pub(super) struct Plan {
     has_clock_steps: bool,
     /// Whether the cluster is bootstrapped with the previous version.
     pub(super) starts_with_old_version: bool,
+    /// Whether the queues and the FIFO topic compute their shards from their IDs, like those that
+    /// were created before their cluster had a replication factor.
+    pub(super) has_computed_shards: bool,
     /// Maximum number of disk losses in the run.
     disk_losses: u64,
     has_copy: bool,
@@ -97,11 +100,13 @@ impl Plan {
             has_clock_steps: random.once_in(2),
             disk_losses: random.below(4).saturating_sub(1),
             starts_with_old_version: random.once_in(2),
+            has_computed_shards: false,
             has_copy: random.once_in(2),
             push: None,
             moved_bytes_max: None,
         };
-        // The previous version does not support push delivery.
+        plan.has_computed_shards = plan.starts_with_old_version;
+        // A run does not combine an upgrade with push delivery, which keeps it short.
         if !plan.starts_with_old_version && !random.once_in(3) {
             plan.push = Some(PushPlan::new(random));
         }
@@ -135,12 +140,9 @@ impl Plan {
 
     /// Decides whether to copy a node's disks during this run, and when.
     ///
-    /// The copy is taken early, so that it has time to become stale. No copy is taken if the run
-    /// starts on the previous version of Squorum, because that version cannot reliably distinguish
-    /// a copy from the original node.
+    /// The copy is taken early, so that it has time to become stale.
     pub(super) fn copy(&self, random: &mut Random, begin_ms: u64) -> Option<CopyPlan> {
-        let is_known = self.has_copy && !self.starts_with_old_version;
-        is_known.then(|| CopyPlan {
+        self.has_copy.then(|| CopyPlan {
             at_ms: begin_ms + random.below(1_000),
             node: random.below(self.layout.bootstrap_nodes as u64) as usize,
         })
@@ -158,7 +160,6 @@ impl Plan {
         };
         OracleOptions {
             has_low_move_limit: self.moved_bytes_max.is_some(),
-            discards_late_changes: self.starts_with_old_version,
             counts_unconfirmed_receives: self.starts_with_old_version,
             clock_skew_ms: skew_ms + 20,
             find_ms: 1_000,

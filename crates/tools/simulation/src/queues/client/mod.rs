@@ -251,9 +251,11 @@ impl Client {
     }
 
     async fn create(&mut self, queue: &super::plan::QueuePlan) {
+        let has_computed_shards = self.shared.plan.has_computed_shards;
         loop {
             let make = |respond| Call::Create {
                 queue: Box::new(queue.clone()),
+                has_computed_shards,
                 respond,
             };
             if let (CallOutcome::Done(()), _) = self.call(TIMEOUT, make).await {

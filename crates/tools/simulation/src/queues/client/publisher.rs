@@ -23,7 +23,7 @@ const GROUPS: u64 = 4;
 pub(super) struct Publisher {
     client: Client,
     topic_id: u128,
-    /// The shard of the FIFO topic, if the cluster had a replication factor when it was created.
+    /// The shard of the FIFO topic, unless it is computed from the topic's ID.
     shard: Option<ShardId>,
 }
 
@@ -38,7 +38,7 @@ impl Publisher {
     }
 
     pub(super) async fn run(mut self) {
-        if self.client.shared.plan.layout.replication_factor.is_some() {
+        if !self.client.shared.plan.has_computed_shards {
             let topic_id = self.topic_id + 1;
             let make = |respond| Call::PlaceTopic { topic_id, respond };
             if let (CallOutcome::Done(shard), _) = self.client.call(TIMEOUT, make).await {

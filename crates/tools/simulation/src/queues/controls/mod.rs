@@ -94,12 +94,13 @@ pub fn run(seed: u64, trace: Trace) -> Report {
         move |machine| run_node(machine, seed % 2 == 1, Arc::clone(&shared))
     };
     let mut world = World::new(&NODE_NAMES, &mut random, trace.clone(), software, pending());
+    shared.lock().replay.machines = world.machines().to_vec();
     let mut replicas = Replicas::new((0..=u32::from(SHARDS)).map(GroupId));
     let driven = drive(&mut world, &mut replicas, &shared, &mut random, &trace);
     let shared = &mut *shared.lock();
     shared.checker.check_rates();
     let mut violations = std::mem::take(&mut shared.checker.violations);
-    let verify = |()| shared.replay.verify(world.machines(), &shared.acknowledged);
+    let verify = |()| shared.replay.verify(&shared.acknowledged);
     violations.extend(driven.and_then(verify).err());
     let mut stats = Vec::from_iter(shared.checker.stats.clone());
     stats.extend(replicas.stats().into_iter().chain(world.stats()));

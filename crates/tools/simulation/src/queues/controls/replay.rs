@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use prost::Message;
 use squorum_consensus::proposal_of;
 use squorum_log::Log;
+use squorum_meta::read;
 use squorum_proto::decode_controls;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
@@ -15,7 +16,7 @@ use squorum_proto::queue::{DeliveredMessage, Entry, EntryResult};
 use squorum_queue::{CommandOutcome, Limits, Shard};
 use squorum_store::Overlay;
 use squorum_store::memory::MemoryStore;
-use squorum_types::{GroupId, MessageId, PartitionId, QueueId, ShardId};
+use squorum_types::{GroupId, MessageId, QueueId, ShardId};
 
 use super::checker::{Checker, Event};
 use super::{PARTITIONS, SHARDS};
@@ -26,6 +27,7 @@ use crate::trace::event;
 use crate::world::NODE_NAMES;
 
 pub(super) struct Replay {
+    pub(super) machines: Vec<Machine>,
     /// The log of the latest process on each machine.
     pub(super) logs: [Option<Log>; NODE_NAMES.len()],
     shards: [ShardReplay; PARTITIONS],
@@ -40,6 +42,8 @@ struct ShardReplay {
     next_index: u64,
     /// The digest before the first entry and after each one.
     digests: BTreeSet<u64>,
+    /// The queue, once the shard has been configured for it.
+    queue: Option<QueueId>,
     /// The index of the partition that the shard stores, once the queue is known.
     partition: Option<u16>,
     /// The commands that have been executed, by session and number, with their deliveries.
@@ -50,6 +54,7 @@ struct ShardReplay {
 impl Replay {
     pub(super) fn new(trace: Trace) -> Replay {
         Replay {
+            machines: Vec::new(),
             logs: Default::default(),
             shards: std::array::from_fn(|number| ShardReplay::new(ShardId(number as u16))),
             trace,
@@ -62,6 +67,9 @@ impl Replay {
             for log in self.logs.iter().flatten() {
                 for entry in shard.read(log) {
                     let events = shard.apply(&entry);
+                    shard.partition = shard
+                        .partition
+                        .or_else(|| shard.find_partition(&self.machines));
                     let Some(partition) = shard.partition else {
                         continue;
                     };
@@ -75,12 +83,9 @@ impl Replay {
     }
 
     /// Checks that the replayed history is the one that the nodes and the producers have seen.
-    pub(super) fn verify(
-        &self,
-        machines: &[Machine],
-        acknowledged: &BTreeSet<MessageId>,
-    ) -> Result<(), Violation> {
-        for (machine, replay) in machines
+    pub(super) fn verify(&self, acknowledged: &BTreeSet<MessageId>) -> Result<(), Violation> {
+        for (machine, replay) in self
+            .machines
             .iter()
             .flat_map(|it| [it; PARTITIONS].into_iter().zip(&self.shards))
         {
@@ -107,10 +112,18 @@ impl ShardReplay {
             shard,
             store,
             next_index: 0,
+            queue: None,
             partition: None,
             executed: BTreeMap::new(),
             message_ids: BTreeSet::new(),
         }
+    }
+
+    fn find_partition(&self, machines: &[Machine]) -> Option<u16> {
+        let id = self.queue?;
+        let queue = (machines.iter()).find_map(|it| read::queue(&it.store(), id).ok()?)?;
+        let partition = queue.info.partitions(SHARDS).find(|it| it.shard == self.id);
+        partition.map(|it| it.id.index)
     }
 
     /// Takes the next committed entries from `log`, if it has them all.
@@ -171,9 +184,7 @@ impl ShardReplay {
         let is_ok = |result: &i32| *result == i32::from(EntryResult::Ok);
         match (operation, &outcome.outcome.kind) {
             (Operation::Configure(configure), _) => {
-                let queue = QueueId(configure.queue);
-                let is_here = |&index: &u16| PartitionId { queue, index }.shard(SHARDS) == self.id;
-                self.partition = (0..SHARDS).find(is_here);
+                self.queue = Some(QueueId(configure.queue));
                 let controls = configure.settings.as_ref().and_then(|it| it.controls);
                 let controls = decode_controls(controls.as_ref()).expect("the controls are valid");
                 vec![Event::Configured(configure.version, controls)]

@@ -146,7 +146,7 @@ impl Faults {
         let machines = world.machines();
         !world.is_down(node)
             && machines.iter().all(is_sound)
-            && members::are_all_active(machines)
+            && members::all_store_everything(machines)
             && self.bodies.are_safe_on(&others(world, node))
     }
 

@@ -131,8 +131,8 @@ impl Run {
         let mut damaged = machines.iter();
         match damaged.find(|it| it.store().base().has_damaged_table()) {
             Some(machine) => Err(format!("{} has not rebuilt itself", machine.name)),
-            None if members::are_all_active(machines) => Ok(()),
-            None => Err("a rebuilt node has not become active".to_owned()),
+            None if members::all_store_everything(machines) => Ok(()),
+            None => Err("a rebuilt node does not store every group".to_owned()),
         }
     }
 

@@ -53,8 +53,9 @@ impl Scrubbers {
                 (requests, pass) = (state.requests, node.gateway().damage.request_pass());
             }
             let report = node.gateway().scrub_report(usize::MAX);
-            let completed = report.filter(|it| it.completed_pass >= pass);
-            state.reports.extend(completed.map(|it| (machine, it)));
+            if report.completed_pass >= pass {
+                state.reports.insert(machine, report);
+            }
         }
     }
 }

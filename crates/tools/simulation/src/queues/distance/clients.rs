@@ -12,7 +12,7 @@ use squorum_types::service::{
 use squorum_types::{PartitionId, QueueAttributes, QueueName};
 use tokio::time::sleep;
 
-use super::{END_MS, MEASURE_MS, NODES, Path, Record, Request, SHARDS, START_MS};
+use super::{END_MS, MEASURE_MS, Path, Record, Request, SHARDS, START_MS};
 use crate::environment::elapsed_ms;
 use crate::history::Tag;
 use crate::queues::body;
@@ -112,13 +112,9 @@ impl Clients<'_> {
             true => Path::AtLeader,
             false => Path::Forwarded,
         };
-        let poll_path = match usize::from(queue.partition_count) > NODES {
-            true => Path::PastEmptyPartition,
-            false => path,
-        };
         while elapsed_ms() < END_MS {
             let receive = Messages::receive(self.gateway, &caller, queue, poll());
-            let delivery = self.timed("receive", poll_path, receive).await?;
+            let delivery = self.timed("receive", path, receive).await?;
             let messages = delivery.messages.clone();
             delivery.confirm();
             for message in messages {

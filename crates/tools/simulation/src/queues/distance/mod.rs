@@ -12,8 +12,8 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use squorum_consensus::ApplyOn;
-use squorum_meta::ReplicationFactor;
-use squorum_node::{Node, NodeOptions};
+use squorum_host::Node;
+use squorum_node::NodeOptions;
 use squorum_types::{Random, TimeLimits};
 
 use self::clients::{Clients, sleep_until};
@@ -27,7 +27,7 @@ use crate::trace::event;
 use crate::world::{Fault, LinkFault, SimDialer, World, address_of, node_names};
 
 const NODES: usize = 3;
-/// With eight shards, the partitions of some queues wrap around the last shard.
+/// Eight shards do not divide evenly among the nodes, so consecutive ones may have the same leader.
 const SHARDS: u16 = 8;
 /// Large enough for an entry with the maximum number of commands.
 const SEGMENT_BYTES: u64 = 1 << 20;
@@ -47,8 +47,6 @@ const OVERTAKING_MS_MAX: u64 = 1_000;
 enum Path {
     AtLeader = 13,
     Forwarded = 25,
-    /// Once a second, a poll first verifies that an unused partition is empty. See ADR 7.
-    PastEmptyPartition = 35,
 }
 
 #[derive(Debug)]
@@ -120,8 +118,6 @@ async fn run_node(machine: Machine, seed: u64, record: Arc<Mutex<Record>>) -> tu
         shard_count: SHARDS,
         // With the default, the lease of an idle leader lapses between heartbeats at this distance.
         time_limits: TimeLimits::new(200).expect("the round trip is within the range"),
-        // Nodes only report their load if there is a replication factor.
-        replication_factor: seed.is_multiple_of(3).then_some(ReplicationFactor::Three),
         apply_on: ApplyOn::Caller,
         ..NodeOptions::new(machine.node_id(), machine.scratch())
     };

@@ -11,8 +11,6 @@ use crate::world::{DiskFaultKind, Fault, LinkFault, Planned};
 pub(super) enum Case {
     /// All links of one node are slow.
     SlowNode,
-    /// Like `SlowNode`, while an unfinished upgrade leaves only the fallback of giving up.
-    SlowNodeDuringUpgrade,
     /// The links of one node stall at random, as they do when packets are lost.
     Lossy,
     /// The links of one node go down and up.
@@ -52,7 +50,7 @@ const CASES: [Case; 16] = [
     Case::Regions,
     Case::TooDistant,
     Case::Flapping,
-    Case::SlowNodeDuringUpgrade,
+    Case::SlowNode,
     Case::Lossy,
     Case::Starved,
     Case::SlowDisk,
@@ -71,7 +69,7 @@ const FOREVER_MS: u64 = 1_000_000;
 pub(super) struct Plan {
     pub(super) case: Case,
     pub(super) nodes: usize,
-    pub(super) replication_factor: Option<ReplicationFactor>,
+    pub(super) replication_factor: ReplicationFactor,
     pub(super) has_authentication: bool,
     pub(super) has_handshake: bool,
     pub(super) limits: TimeLimits,
@@ -87,17 +85,14 @@ impl Plan {
     pub(super) fn new(seed: u64, random: &mut Random) -> Plan {
         let case = CASES[seed as usize % CASES.len()];
         let (nodes, replication_factor) = match (seed as usize / CASES.len()) % 6 {
-            1 => (6, Some(ReplicationFactor::Three)),
-            3 => (5, None),
-            5 => (3, Some(ReplicationFactor::Three)),
-            _ => (3, None),
+            1 => (6, ReplicationFactor::Three),
+            3 => (5, ReplicationFactor::Five),
+            _ => (3, ReplicationFactor::Three),
         };
         let round_trip_ms = match case {
             Case::EverythingSlow => 56 + random.below(30),
             Case::TooDistant => 220 + random.below(220),
             Case::Regions => 300 + random.below(180),
-            // The leader loses its lease, but its heartbeats still prevent an election.
-            Case::SlowNodeDuringUpgrade if !random.once_in(3) => 184 + random.below(50),
             _ => 110 + random.below(490),
         };
         Plan {
@@ -175,7 +170,7 @@ impl Plan {
                 ];
                 return repeat(&mut || (stop.clone(), stop_ms * 5 / 4));
             }
-            Case::SlowNode | Case::SlowNodeDuringUpgrade => vec![isolate(self.slow(), for_ms)],
+            Case::SlowNode => vec![isolate(self.slow(), for_ms)],
             Case::SlowDisk => vec![slow_disk(150 + random.below(350), for_ms)],
             Case::Frozen => vec![isolate(LinkFault::Hold, for_ms)],
             Case::CutLink | Case::RollingRestartWithCut => vec![link(other, cut, for_ms)],

@@ -12,11 +12,11 @@ use squorum_identities::{Profile, bootstrap_change};
 use squorum_management::{ManagedNode, StopAnswer, StopMode};
 use squorum_node::{BootstrapKeys, ChangeRecords, CheckpointOptions, ClusterHealth, NodeOptions};
 use squorum_push::{BodyLimit, Transport, TransportError};
-use squorum_types::{AccountId, FEATURE_LEVEL, Feature, Timestamp};
+use squorum_types::{AccountId, Timestamp};
 use tokio::time::sleep;
 
 use super::Shared;
-use super::plan::{Case, Plan};
+use super::plan::Plan;
 use super::record::{Health, Leader};
 use super::workload::{SHARDS, Workload};
 use crate::environment::{EPOCH_MS, SimEntropy, elapsed_ms};
@@ -57,13 +57,9 @@ fn options(machine: &Machine, plan: &Plan) -> NodeOptions {
         advertise: address_of(machine.name),
         incarnation: Some(machine.next_incarnation()),
         shard_count: SHARDS,
-        replication_factor: plan.replication_factor,
+        replication_factor: Some(plan.replication_factor),
         time_limits: plan.limits,
         apply_on: ApplyOn::Caller,
-        feature_level: match plan.case {
-            Case::SlowNodeDuringUpgrade => Feature::Impairment.level() - 1,
-            _ => FEATURE_LEVEL,
-        },
         bootstrap_keys: plan.has_authentication.then(root_keys),
         push: Arc::new(plan.push.settings()),
         ..defaults

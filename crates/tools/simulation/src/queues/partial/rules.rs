@@ -82,7 +82,7 @@ impl Run<'_> {
     fn requests_succeed(&self) -> Checked {
         let stall_ms_max = match self.plan.case {
             // These cases include an election, or repeat one, while the requests must succeed.
-            Case::Regions | Case::Frozen | Case::SlowNodeDuringUpgrade => u64::MAX,
+            Case::Regions | Case::Frozen => u64::MAX,
             _ => STALL_MS_MAX,
         };
         let is_bad = |it: &&Request| it.error.is_some() || it.ended_ms - it.began_ms > stall_ms_max;
@@ -168,7 +168,7 @@ impl Run<'_> {
         // These cases have no leader that could stay, or none that knows that it should.
         let is_exempt = matches!(
             self.plan.case,
-            Case::SlowNodeDuringUpgrade | Case::StarOrChain | Case::TooDistant | Case::Shutdown
+            Case::StarOrChain | Case::TooDistant | Case::Shutdown
         );
         let mut counts = BTreeMap::new();
         let changes = self.record.leader_changes();

@@ -26,7 +26,7 @@ pub(super) fn run(
     let mut random = Random::new(seed);
     let (plan, mut workload) = ScalePlan::new(seed, Some(layout.machines), &mut random);
     (workload.starts_with_old_version, workload.push) = (false, None);
-    workload.layout = layout;
+    (workload.layout, workload.has_computed_shards) = (layout, false);
     let shared = Shared::new(workload, random.next_u64(), trace.clone());
     let operator = Operator::new(shared.clone(), plan, random.next_u64());
     let control = operator.control.clone();

@@ -17,7 +17,7 @@ pub fn run(seed: u64, nodes: usize, trace: Trace) -> Report {
     let layout = Layout {
         machines: nodes,
         bootstrap_nodes: nodes,
-        replication_factor: Some(ReplicationFactor::Three),
+        replication_factor: ReplicationFactor::Three,
         zones: 3,
         replicas_per_node: None,
         scales_session_limit: false,

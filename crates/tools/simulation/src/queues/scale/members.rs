@@ -3,6 +3,7 @@
 //! Only one node is permanently lost at a time, because no group of three survives the loss of two.
 
 use futures::future::try_join_all;
+use squorum_meta::ReplicationFactor;
 use squorum_types::NodeId;
 
 use super::admin::AdminRequest;
@@ -20,8 +21,8 @@ impl Operator {
     /// Grows the cluster to its full size, and then makes the planned changes.
     pub(super) async fn change_members(&mut self) -> Step {
         let layout = self.shared.plan.layout;
-        if layout.replication_factor.is_none() {
-            self.set_replication_factor().await?;
+        if let Some(factor) = self.plan.later_factor {
+            self.set_replication_factor(factor).await?;
         }
         let joins =
             (layout.bootstrap_nodes..layout.machines).map(|machine| self.fork().join(machine));
@@ -48,8 +49,8 @@ impl Operator {
         Ok(())
     }
 
-    /// Upgrades the running cluster if necessary, and gives it a replication factor.
-    async fn set_replication_factor(&mut self) -> Step {
+    /// Upgrades the running cluster if necessary, and sets its replication factor.
+    async fn set_replication_factor(&mut self, factor: ReplicationFactor) -> Step {
         self.pause(self.shared.plan.fault_phase_ms / 3).await;
         for node in self.shared.versions.older() {
             self.restart(node);
@@ -65,7 +66,7 @@ impl Operator {
             (!self.shared.versions.is_upgrading()).then_some(())
         };
         self.wait("the cluster is upgraded", is_upgraded).await?;
-        self.insist(|it| AdminRequest::SetReplicationFactor(it.plan.replication_factor))
+        self.insist(|_| AdminRequest::SetReplicationFactor(factor))
             .await?;
         self.control.count(Counted::LateReplicationFactor);
         Ok(())

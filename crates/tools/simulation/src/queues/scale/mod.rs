@@ -141,9 +141,7 @@ fn have_converged(
         return Ok(false);
     }
     let membership = control.membership();
-    if membership.placement.is_stored() {
-        replicas.set_groups(membership.placement.iter().map(|(group, _)| group));
-    }
+    replicas.set_groups(membership.placement.iter().map(|(group, _)| group));
     let holds = |machine: &Machine, group: GroupId| {
         !world.is_down(machine.number()) && membership.holds(machine.node_id(), group)
     };

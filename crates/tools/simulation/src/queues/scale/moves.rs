@@ -39,7 +39,7 @@ impl Operator {
         sources: &mut BTreeMap<GroupId, NodeId>,
     ) -> Option<(Counted, GroupMove)> {
         let membership = self.control.membership();
-        let placement = Some(&membership.placement).filter(|it| it.is_stored())?;
+        let placement = &membership.placement;
         // The metadata group and the initial shards have the most traffic.
         let count = match self.random.once_in(3) {
             true => placement.groups.len(),
@@ -104,9 +104,7 @@ impl Operator {
         let queue = self.any(plan.queues.iter().filter(|it| !it.attributes.is_fifo()))?;
         let info = self.queue_info(&queue.name)?;
         let used = Vec::from_iter(info.partitions(SHARDS).map(|it| it.shard));
-        let shards = Some(&membership.placement)
-            .filter(|it| it.is_stored())?
-            .shards();
+        let shards = membership.placement.shards();
         let unused = shards.filter(|(shard, it)| it.is_open && !used.contains(shard));
         let (counted, added, active_count): (_, Vec<ShardId>, _) =
             match info.active_partitions() > 1 && self.random.once_in(2) {

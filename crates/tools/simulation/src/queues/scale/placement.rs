@@ -43,9 +43,6 @@ impl Operator {
     pub(super) fn placement_problem(&self) -> Option<String> {
         let membership = self.control.membership();
         let placement = &membership.placement;
-        if !placement.is_stored() {
-            return Some("the cluster has no replication factor".to_owned());
-        }
         let (layout, machines) = (self.shared.plan.layout, self.shared.gateways.all());
         let zones = machines
             .iter()
@@ -104,7 +101,7 @@ fn group_problem(
     it: &GroupPlacement,
     zones: &Zones,
 ) -> Option<&'static str> {
-    let wanted = placement.policy().replicas_max.min(zones.len());
+    let wanted = placement.factor().get().min(zones.len());
     let count = it.replicas.len();
     if !it.is_settled() {
         Some("is still moving")

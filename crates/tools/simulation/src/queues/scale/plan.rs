@@ -15,7 +15,9 @@ const SCENARIO_NODES_MIN: usize = 5;
 
 #[derive(Clone, Debug)]
 pub(super) struct ScalePlan {
-    pub(super) replication_factor: ReplicationFactor,
+    /// The replication factor that the operator sets before the cluster grows. The cluster then starts
+    /// like a converted one, with three or five nodes that store everything.
+    pub(super) later_factor: Option<ReplicationFactor>,
     /// Whether the queues are created only after the cluster has added its first shards.
     pub(super) creates_queues_late: bool,
     /// Whether random faults are injected. Without them, no request may fail.
@@ -56,7 +58,10 @@ impl ScalePlan {
         workload.layout = Layout {
             machines,
             bootstrap_nodes,
-            replication_factor: (!is_set_later).then_some(replication_factor),
+            replication_factor: match is_set_later {
+                true => ReplicationFactor::default_for(bootstrap_nodes),
+                false => replication_factor,
+            },
             zones: match scenario {
                 Some(Scenario::DeadZone) => 3,
                 _ => [0, 2, 3, 3, 4][random.below(5) as usize],
@@ -66,11 +71,12 @@ impl ScalePlan {
             scales_session_limit: scenario == Some(Scenario::RollingRestarts),
         };
         workload.starts_with_old_version &= is_set_later;
+        workload.has_computed_shards = is_set_later;
         workload.push.take_if(|_| !random.once_in(4));
         workload.fault_phase_ms /= if scenario.is_some() { 2 } else { 1 };
         let nodes_min = scenario.map_or(replication_factor.get(), |_| SCENARIO_NODES_MIN);
         let plan = ScalePlan {
-            replication_factor,
+            later_factor: is_set_later.then_some(replication_factor),
             creates_queues_late: !is_set_later && random.once_in(2),
             has_faults: !random.once_in(4),
             changes: changes(random, machines - nodes_min),

@@ -40,6 +40,7 @@ impl Operator {
         let machine = self.shared.gateways.any(&mut self.random);
         let make = |respond| Call::Create {
             queue: Box::new(queue.clone()),
+            has_computed_shards: false,
             respond,
         };
         self.call(machine, make, |()| true).await?;

@@ -25,7 +25,7 @@ use crate::report::Report;
 const LAYOUT: Layout = Layout {
     machines: 5,
     bootstrap_nodes: 5,
-    replication_factor: Some(ReplicationFactor::Three),
+    replication_factor: ReplicationFactor::Three,
     zones: 0,
     replicas_per_node: Some(3),
     scales_session_limit: false,

@@ -1,0 +1,240 @@
+//! Node startup.
+//!
+//! A node first starts serving RPCs from its peers. It then bootstraps or joins its cluster, starts
+//! its Raft groups, converts old metadata, and finally creates the gateway and the background workers.
+
+mod cluster;
+mod conversion;
+mod groups;
+mod initial_records;
+mod reports;
+mod services;
+mod workers;
+
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+use squorum_cluster::{ClusterPeers, Incarnations, Introducer, Reporter, Seeds, stopped};
+use squorum_consensus::{FatalHook, RaftTransport};
+use squorum_log::Log;
+use squorum_meta::Cluster;
+use squorum_node::damage::Damage;
+use squorum_node::error::NodeError;
+use squorum_node::operations::{Groups, Management, StartingMeta, WeakGateway, new_gateway};
+use squorum_node::options::NodeOptions;
+use squorum_node::proposals::LeaderClient;
+use squorum_node::quotas::AccountQuotas;
+use squorum_node::repair::IncomingStubs;
+use squorum_node::replicas::{GroupParts, StorageFormats};
+use squorum_node::restore_fence::RestoreFence;
+use squorum_peer::Peers;
+use squorum_store::StateStore;
+use squorum_types::{Clock, Entropy};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+
+use self::cluster::Joined;
+use self::groups::{bootstrap_meta, is_bootstrap_node, record_started, start_groups};
+use self::initial_records::InitialRecords;
+use self::workers::Workers;
+use crate::node::{Node, NodeParts};
+
+impl Node {
+    /// Starts a node on the current Tokio runtime.
+    ///
+    /// A node that does not belong to a cluster yet waits indefinitely until it can bootstrap one
+    /// with its seeds. While the node is waiting, `progress` contains a description of what it is
+    /// waiting for. The value is reset to `None` once the node is part of its cluster.
+    ///
+    /// Dropping the returned future before it completes is equivalent to a crash.
+    #[inline(never)]
+    pub fn start(
+        options: NodeOptions,
+        parts: NodeParts,
+        management: Arc<dyn Management>,
+        progress: watch::Sender<Option<String>>,
+    ) -> BoxFuture<'static, Result<Node, NodeError>> {
+        Box::pin(Node::start_with(options, parts, management, progress))
+    }
+
+    async fn start_with(
+        options: NodeOptions,
+        parts: NodeParts,
+        management: Arc<dyn Management>,
+        progress: watch::Sender<Option<String>>,
+    ) -> Result<Node, NodeError> {
+        let mut starting = Starting::serve(options, parts, management)?;
+        starting.spawn_disk_worker();
+        let joined = starting.join(progress.clone()).await?;
+        unless_removed(&joined, starting.check_members(&joined, &progress)).await?;
+        let parts = starting.group_parts(&joined);
+        let groups = starting.start_groups(&parts, &joined).await?;
+        let meta = Arc::new(groups.meta.clone());
+        starting.starting_meta.get_or_init(|| Arc::downgrade(&meta));
+        let membership = joined.membership.watch();
+        let bootstrapped = async {
+            let record = &joined.record;
+            let initial_records = InitialRecords {
+                options: &starting.options,
+                record,
+                view: &joined.view,
+                clock: &*starting.clock,
+                entropy: &*starting.entropy,
+                progress: &progress,
+            };
+            let cluster =
+                bootstrap_meta(&groups.meta, record, &membership, &initial_records).await?;
+            progress.send_replace(None);
+            (starting.convert_metadata(&groups.meta, &joined, &progress)).await?;
+            Ok(cluster)
+        };
+        let cluster = unless_removed(&joined, bootstrapped).await?;
+        Ok(starting.finish(joined, parts, groups, cluster))
+    }
+}
+
+/// A node that is serving peer RPCs but has not finished starting.
+struct Starting {
+    options: NodeOptions,
+    /// Whether an earlier process has been a member of the cluster with this data directory.
+    is_restart: bool,
+    store: StateStore,
+    log: Log,
+    clock: Arc<dyn Clock>,
+    entropy: Arc<dyn Entropy>,
+    on_fatal: Arc<dyn Fn(String) + Send + Sync>,
+    seeds: Seeds,
+    introducer: Introducer,
+    reporter: Reporter,
+    incarnations: Incarnations,
+    peers: Peers,
+    transport: Arc<RaftTransport>,
+    damage: Arc<Damage>,
+    started: WeakGateway,
+    starting_meta: StartingMeta,
+    management: Arc<dyn Management>,
+    tasks: JoinSet<()>,
+    stop: watch::Sender<bool>,
+    shutdown: watch::Receiver<bool>,
+}
+
+impl Starting {
+    fn group_parts(&self, joined: &Joined) -> GroupParts {
+        let options = &self.options;
+        let on_fatal = Arc::clone(&self.on_fatal);
+        let formats = StorageFormats::new(self.store.clone(), self.log.clone());
+        let incoming = IncomingStubs {
+            store: self.store.clone(),
+            damage: Arc::clone(&self.damage),
+            formats: formats.clone(),
+            gateway: self.started.clone(),
+            keys: Default::default(),
+        };
+        GroupParts {
+            node: options.node,
+            store: self.store.clone(),
+            log: self.log.clone(),
+            scratch: options.scratch.clone(),
+            timings: joined.record.limits.into(),
+            apply_on: options.apply_on,
+            log_bytes_kept: options.checkpoint.retained_bytes_per_group(&joined.record),
+            limits: options.limits.clone(),
+            routing: watch::Sender::default(),
+            clocks: joined.clocks.clone(),
+            entropy: Arc::clone(&self.entropy),
+            on_fatal: FatalHook::new(move |error| on_fatal(error.to_string())),
+            transport: Arc::clone(&self.transport),
+            view: joined.view.clone(),
+            membership: joined.membership.clone(),
+            fence: RestoreFence::default(),
+            metrics: Arc::default(),
+            quotas: Arc::new(AccountQuotas::new(options.quotas.clone())),
+            damage: Arc::clone(&self.damage),
+            formats,
+            snapshot_repair: Arc::new(move || Arc::new(incoming.for_another_shard())),
+        }
+    }
+
+    async fn start_groups(
+        &mut self,
+        parts: &GroupParts,
+        joined: &Joined,
+    ) -> Result<Groups, NodeError> {
+        let (record, tasks) = (&joined.record, &mut self.tasks);
+        let leaders = LeaderClient::new(self.peers.clone());
+        let groups = start_groups(parts, leaders, record, &self.shutdown).await?;
+        let (log, introducer) = (self.log.clone(), self.introducer.clone());
+        let recorded = record_started(log, introducer, self.store.clone());
+        if is_bootstrap_node(record, parts.node) {
+            recorded.await;
+        } else {
+            tasks.spawn(until_stopped(recorded, self.shutdown.clone()));
+        }
+        Ok(groups)
+    }
+
+    /// Creates the gateway, spawns the background workers and returns the running node.
+    fn finish(
+        mut self,
+        joined: Joined,
+        parts: GroupParts,
+        groups: Groups,
+        cluster: Cluster,
+    ) -> Node {
+        let options = self.options;
+        let members = ClusterPeers {
+            seeds: joined.seeds,
+            record: joined.record,
+            membership: joined.membership.watch(),
+            introducer: self.introducer,
+            incarnations: self.incarnations,
+            peers: self.peers,
+            view: parts.view.clone(),
+            reporter: self.reporter,
+        };
+        let gateway = Arc::new(new_gateway(&options, &parts, &self.log, groups, &cluster));
+        let workers = Workers {
+            parts: &parts,
+            options: &options,
+            is_restart: self.is_restart,
+            log: &self.log,
+            members: &members,
+            gateway: &gateway,
+            started: self.started.clone(),
+            management: self.management,
+            on_fatal: self.on_fatal,
+        };
+        workers.spawn(&self.shutdown, &mut self.tasks);
+        self.started.set(&gateway);
+        Node {
+            members,
+            gateway,
+            log: self.log,
+            transport: parts.transport,
+            feature_level: options.feature_level,
+            rebalance: options.rebalance,
+            has_peer_port: !options.seeds.is_empty(),
+            peer_tls: options.peer_tls,
+            stop: self.stop,
+            tasks: tokio::sync::Mutex::new(self.tasks),
+        }
+    }
+}
+
+async fn unless_removed<T>(
+    joined: &Joined,
+    step: impl Future<Output = Result<T, NodeError>>,
+) -> Result<T, NodeError> {
+    tokio::select! {
+        biased;
+        result = step => result,
+        () = joined.view.wait_until_removed() => Err(NodeError::Removed),
+    }
+}
+
+async fn until_stopped(work: impl Future<Output = ()>, mut shutdown: watch::Receiver<bool>) {
+    tokio::select! {
+        () = work => {}
+        () = stopped(&mut shutdown) => {}
+    }
+}
