@@ -88,6 +88,8 @@ CLUSTER_LAYERS = [
     "distance",
     "scale",
     "backlog",
+    "schedules",
+    "conversion",
 ]
 CLUSTER_SEEDS = 60
 CLUSTER_CLEAN_SEEDS = 5
