@@ -6,11 +6,13 @@
 //! connections.
 
 use std::num::NonZero;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
 use futures::FutureExt;
+use futures::future::select;
 use squorum_admin::{AdminPort, AdminState, AuthenticationSettings, OwnerToken, Running};
 use squorum_aws::Server;
 use squorum_host::NodeParts;
@@ -174,10 +176,7 @@ async fn serve(
         transfer_leadership_on_stop(node.clone(), stop, configuration.stop_wait, raft);
     let shutdown_requested = shutdown_requested.shared();
     // The admin port serves meanwhile, because an operator may have to remove a lost member first.
-    tokio::select! {
-        () = node.wait_for_shards() => {}
-        _ = shutdown_requested.clone() => {}
-    }
+    select(pin!(node.wait_for_shards()), shutdown_requested.clone()).await;
     let runner = tokio::spawn(runner.run(shutdown_requested.clone().boxed()));
     server.run(shutdown_requested).await;
     runner.await?;

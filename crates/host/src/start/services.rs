@@ -65,24 +65,18 @@ impl Starting {
             }),
         };
         let gossip = Gossip::service(peers.clone(), reporter.clone(), incarnations.clone());
-        let services = Services::new()
-            .with_connections_max(options.peer_connections_max)
-            .for_anyone(introducer.service());
         let leader = LeaderService {
             started: started.clone(),
             starting_meta: Arc::clone(&starting_meta),
             management: Arc::clone(&management),
         };
-        let services = leader
-            .add_to(services, &transport)
+        let services = (leader.add_to(Services::new(), &transport))
+            .with_connections_max(options.peer_connections_max)
+            .for_anyone(introducer.service())
             .for_any_incarnation(gossip);
-        let (incoming, signal) = (parts.incoming, shutdown_signal(&shutdown));
-        tasks.spawn(squorum_peer::serve(
-            peers.clone(),
-            incoming,
-            services,
-            signal,
-        ));
+        let signal = shutdown_signal(&shutdown);
+        let served = squorum_peer::serve(peers.clone(), parts.incoming, services, signal);
+        tasks.spawn(served);
         Ok(Starting {
             options,
             is_restart,

@@ -175,7 +175,7 @@ fn start_with_disk(
         address: own_address,
         seeds: Seeds::default(),
         shard_count: 1,
-        replication_factor: None,
+        replication_factor: squorum_meta::ReplicationFactor::Three,
         zone: String::new(),
         name: String::new(),
         feature_level: 1,

@@ -48,8 +48,6 @@ pub use placement::{
 pub use purge::{Purge, PurgeOutcome};
 pub use raise_feature_level::RaiseFeatureLevelOutcome;
 pub use remove_node::RemoveRejection;
-#[cfg(test)]
-pub(crate) use remove_node::remove_member;
 pub use restore::{RESTORED_BYTES_MAX, Restore};
 pub use set_attributes::{SetAttributes, SetAttributesOutcome};
 pub use tags::{TagQueue, TagsOutcome, UntagQueue};

@@ -28,10 +28,7 @@ pub(super) fn apply<V: View>(
 }
 
 /// Marks `node` as leaving. If this fails, `membership` is not modified.
-pub(crate) fn remove_member(
-    membership: &mut ClusterMembership,
-    node: NodeId,
-) -> Result<(), RemoveRejection> {
+fn remove_member(membership: &mut ClusterMembership, node: NodeId) -> Result<(), RemoveRejection> {
     if membership.is_removed(node) {
         return Ok(());
     }

@@ -159,9 +159,15 @@ impl ModelMembers {
         });
         let mut members: Vec<_> = members.collect();
         members.sort_by_key(|member| member.node);
-        let nodes = members.iter().map(|member| member.node).collect();
-        let placement =
-            shard_count.map(|count| squorum_meta::Placement::everywhere(None, &nodes, count));
+        let active = members.iter().filter(|it| it.state == MemberState::Active);
+        let group = squorum_meta::GroupPlacement {
+            holders: members.iter().map(|member| member.node).collect(),
+            ..squorum_meta::GroupPlacement::on(active.map(|member| member.node).collect())
+        };
+        let placement = shard_count.map(|count| squorum_meta::Placement {
+            groups: vec![group; usize::from(count) + 1],
+            ..Default::default()
+        });
         ClusterMembership {
             version,
             members,

@@ -28,8 +28,11 @@ fn record(nodes: &[u64], stage: Stage) -> ClusterRecord {
         bootstrap_node: NodeId(nodes[0]),
         stage,
         membership_version: 0,
-        feature_level: 1,
-        placement: crate::testing::derived(nodes.iter().copied(), 8),
+        feature_level: FEATURE_LEVEL,
+        placement: squorum_meta::Placement {
+            replication_factor: Some(ReplicationFactor::Three),
+            ..crate::testing::derived(nodes.iter().copied(), 8)
+        },
     }
 }
 
@@ -286,7 +289,7 @@ fn addresses_in_the_record_are_polled_as_well_as_seeds() {
 }
 
 /// Returns the replies of `count` empty seeds that are spread over three zones.
-fn many_seeds(count: u64, replication_factor: Option<ReplicationFactor>) -> Vec<SeedReply> {
+fn many_seeds(count: u64, replication_factor: ReplicationFactor) -> Vec<SeedReply> {
     let address = |node| format!("node{node}:9326");
     let seeds = Seeds::new((1..=count).map(address));
     let reply = |node| SeedReply {
@@ -307,13 +310,11 @@ fn first(replies: &[SeedReply]) -> &Introduction {
 }
 
 #[test]
-fn more_than_five_seeds_need_a_replication_factor() {
-    let round = many_seeds(6, None);
-    assert_waits(first(&round), &round, "with --replication-factor 3");
-    let round = many_seeds(51, Some(ReplicationFactor::Three));
+fn up_to_fifty_seeds_bootstrap_a_cluster() {
+    let round = many_seeds(51, ReplicationFactor::Three);
     assert_waits(first(&round), &round, "at most 50 members");
 
-    let round = many_seeds(50, Some(ReplicationFactor::Five));
+    let round = many_seeds(50, ReplicationFactor::Five);
     let BootstrapStep::Write(record) = decide(first(&round), &round, NEW).unwrap() else {
         panic!();
     };
@@ -325,8 +326,31 @@ fn more_than_five_seeds_need_a_replication_factor() {
 
 #[test]
 fn seeds_must_agree_on_the_replication_factor() {
-    let mut round = many_seeds(3, Some(ReplicationFactor::Three));
-    round[2].introduction.as_mut().unwrap().replication_factor = None;
-    let expected = "node3:9326 has no replication factor, but this node has replication factor 3";
+    let mut round = many_seeds(3, ReplicationFactor::Three);
+    round[2].introduction.as_mut().unwrap().replication_factor = ReplicationFactor::Five;
+    let expected = "node3:9326 has replication factor 5, but this node has 3";
     assert_waits(first(&round), &round, expected);
+}
+
+#[test]
+fn an_empty_node_does_not_join_a_cluster_that_its_members_cannot_convert() {
+    let step = |feature_level| {
+        let mut record = record(&[1], Stage::Started);
+        record.placement.replication_factor = None;
+        let seed = Introduction {
+            feature_level,
+            ..with_record(1, record)
+        };
+        let reply = SeedReply {
+            address: "a:9326".to_owned(),
+            introduction: Ok(seed),
+        };
+        decide(&empty(2, 2), &[reply], NEW)
+    };
+    assert!(matches!(step(11), Err(BootstrapError::OlderCluster(_))));
+    assert!(matches!(
+        step(17),
+        Err(BootstrapError::JoinBeforeUpgrade(_))
+    ));
+    assert!(matches!(step(18), Ok(BootstrapStep::Apply { .. })));
 }

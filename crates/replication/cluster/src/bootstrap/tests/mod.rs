@@ -5,7 +5,8 @@ mod model;
 mod over_network;
 
 use bytes::Bytes;
-use squorum_types::NodeId;
+use squorum_meta::ReplicationFactor;
+use squorum_types::{FEATURE_LEVEL, NodeId};
 
 use super::Introduction;
 use crate::Seeds;
@@ -19,10 +20,10 @@ fn empty(node: u64, seed_count: usize) -> Introduction {
         address: None,
         seeds: Seeds::new(&ADDRESSES[..seed_count]),
         shard_count: 8,
-        replication_factor: None,
+        replication_factor: ReplicationFactor::Three,
         zone: String::new(),
         name: String::new(),
-        feature_level: 1,
+        feature_level: FEATURE_LEVEL,
         record: None,
         replaces: None,
         root_keys_digest: Bytes::new(),

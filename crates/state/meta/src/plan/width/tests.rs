@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use squorum_types::service::QueueInfo;
 use squorum_types::{
-    AccountId, DeduplicationScope, NodeId, QueueAttributes, QueueId, QueueName, Region, ShardId,
-    Timestamp,
+    AccountId, NodeId, QueueAttributes, QueueId, QueueName, Region, ShardId, Timestamp,
 };
 
 use super::*;
@@ -117,7 +116,7 @@ fn new_queues_use_disjoint_nodes_and_take_turns() {
     let open = OpenShards::new(&placement, |_| true);
     let mut first = Vec::new();
     for sequence in 0..24 {
-        let shards = open.choose(&[], STANDARD_PARTITIONS, sequence);
+        let shards = open.choose(&[], 3, sequence);
         let nodes = shards
             .iter()
             .flat_map(|it| &placement.shard(*it).unwrap().target);
