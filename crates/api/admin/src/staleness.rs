@@ -38,8 +38,7 @@ mod tests {
     fn status(kinds: &[FindingKind], behind: &str, moving_to: Option<[&str; 1]>) -> ClusterStatus {
         let replicas =
             ["a", "b"].map(|it| json!({"node": it, "is_voter": true, "is_current": it != behind}));
-        let group =
-            json!({"name": "shard-1", "term": 1, "replicas": replicas, "moving_to": moving_to});
+        let group = json!({"name": "shard-1", "term": 1, "is_stalled": false, "replicas": replicas, "moving_to": moving_to});
         let finding = |kind: &FindingKind| Finding::new(*kind, format!("{kind:?}"), "", "");
         ClusterStatus {
             this_node: Some("a".to_owned()),

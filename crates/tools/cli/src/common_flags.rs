@@ -157,7 +157,7 @@ mod tests {
             "secure",
             "user list",
         ] {
-            for format in ["text", "table", "json"] {
+            for format in ["text", "json"] {
                 assert!(
                     parse(&format!("{command} -o {format}")).is_ok(),
                     "{command} {format}"

@@ -44,7 +44,7 @@ impl Cluster {
         Cluster {
             membership: ClusterMembership {
                 members: members.collect(),
-                placement: Placement::everywhere(None, &nodes, 1),
+                placement: Placement::everywhere(ReplicationFactor::Five, &nodes, 1),
                 ..ClusterMembership::default()
             },
             reports: nodes.iter().map(|it| (*it, report(*it).into())).collect(),
@@ -147,6 +147,7 @@ fn a_voter_that_holds_a_permit_or_is_leaving_does_not_count() {
     );
     let mut cluster = Cluster::new(4);
     cluster.membership.members[3].state = MemberState::Leaving;
+    cluster.membership.placement = Placement::everywhere(ReplicationFactor::Five, &ids(1..=3), 1);
     for report in cluster.reports.values_mut() {
         report.groups[1].membership.voters = ids(1..=4);
     }

@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn with_a_placement_a_majority_of_the_groups_voters_stops_a_node() {
+    fn a_majority_of_the_groups_voters_stops_a_node() {
         let membership = placed(9, &[&[1, 2, 3], &[4, 5, 6]]);
         let stops = |own, forked| with_forked(forked).evaluate(NodeId(own), &membership);
         assert!(stops(4, &[5, 6]).is_some_and(|it| it.contains("entry 9 of shard-0")));
@@ -168,12 +168,13 @@ mod tests {
     }
 
     #[test]
-    fn with_a_placement_forks_in_different_groups_do_not_add_up() {
-        let membership = placed(3, &[&[1, 2, 3], &[1, 2, 3]]);
+    fn forks_in_different_groups_add_up_only_if_every_member_stores_every_group() {
+        let membership = |count| placed(count, &[&[1, 2, 3], &[1, 2, 3]]);
         let mut state = with_forked(&[2, 3]);
         let unconfirmed = &mut state.peers.get_mut(&NodeId(3)).unwrap().unconfirmed;
         let fork = unconfirmed.remove(&SHARD).unwrap();
         unconfirmed.insert(GroupId::META, fork);
-        assert_eq!(state.evaluate(NodeId(1), &membership), None);
+        assert_eq!(state.evaluate(NodeId(1), &membership(4)), None);
+        assert!(state.evaluate(NodeId(1), &membership(3)).is_some());
     }
 }

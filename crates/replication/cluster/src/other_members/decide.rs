@@ -259,19 +259,6 @@ mod tests {
     }
 
     #[test]
-    fn a_first_release_member_is_assumed_to_reach_all_responders() {
-        let older = |node| match report(node, &[2, 3]) {
-            MemberReply::Report(report) => MemberReply::Report(Box::new(NodeReport {
-                reachable_members: BTreeSet::new(),
-                ..*report
-            })),
-            other => other,
-        };
-        assert_eq!(evaluate(&record(3), &[older(2), older(3)]), "");
-        assert!(evaluate(&record(3), &[older(2), failure()]).contains("cannot reach a majority"));
-    }
-
-    #[test]
     fn an_unlisted_node_is_unneeded_only_if_it_was_removed() {
         let mut record = record(3);
         record.members.remove(0);
@@ -285,11 +272,12 @@ mod tests {
         let mut record = record(3);
         let both = [2, 3].map(|node| report(node, &[2, 3]));
         record.members[2].state = MemberState::Joining;
+        record.placement = record.placement.or_derived(&record.members, 1);
         assert_ne!(evaluate(&record, &both), "");
     }
 
     #[test]
-    fn with_a_placement_each_group_of_the_node_needs_a_majority() {
+    fn each_group_of_the_node_needs_a_majority() {
         let membership = placed(7, &[&[2, 3, 4], &[1, 5, 6], &[2, 7, 4]]);
         let record = record(7).with_membership(&membership);
         let without = |down: &[u64]| {

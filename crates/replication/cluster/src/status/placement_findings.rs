@@ -141,7 +141,7 @@ fn too_few_zones(zones: &ZoneCheck) -> Option<Finding> {
 
 fn too_few_members(input: &StatusInput<'_>) -> Option<Finding> {
     let factor = input.membership.placement.factor().get();
-    let count = input.membership.active().count();
+    let count = input.membership.staying_count();
     // One node is a deliberate choice, and three or four tolerate a failure.
     (count == 2).then(|| {
         Finding::new(

@@ -204,5 +204,5 @@ fn a_cluster_that_is_smaller_than_its_replication_factor_is_healthy() {
     placement(&mut membership).replication_factor = Some(ReplicationFactor::Five);
     let status = status(&membership, &[]);
     assert_eq!(status.health, ClusterHealth::Healthy);
-    assert_eq!(status.findings[0].next_step, "Add 2 nodes.");
+    assert_eq!(status.findings, []);
 }

@@ -526,9 +526,16 @@ fn a_joining_member_is_informational_and_not_counted() {
     let mut scenario = Scenario::new();
     scenario.membership.members[2].state = MemberState::Joining;
     scenario.membership.members[2].replaces = Some(NodeId(7));
-    let finding = scenario.finding(ClusterHealth::Healthy);
+    let status = scenario.status();
+    assert_eq!(status.health, ClusterHealth::Healthy);
+    let kinds = Vec::from_iter(status.findings.iter().filter_map(Finding::kind));
+    assert_eq!(
+        kinds,
+        [FindingKind::NodeJoining, FindingKind::ReplicasMoving]
+    );
+    let finding = &status.findings[0];
     assert!(finding.what.contains("is replacing node 0000000000000007"));
-    assert!(finding.why.contains("voter in 2 of 2 Raft groups"));
+    assert!(finding.why.contains("stores 1 shard"));
     let joins = &scenario.status().nodes[2];
     assert_eq!(joins.membership, MembershipStatus::Joining);
     // The joining member does not count, so losing one of the two active members leaves the cluster
@@ -548,6 +555,7 @@ fn a_starting_node_reports_what_it_is_waiting_for() {
 fn a_single_node_with_seeds_is_reported() {
     let mut scenario = Scenario::new();
     scenario.members.truncate(1);
+    scenario.membership.members.truncate(1);
     scenario.change(1, |report| {
         for group in &mut report.groups {
             group.leader = Some(NodeId(1));
@@ -576,11 +584,10 @@ fn two_members_are_a_warning_that_does_not_delay_an_upgrade() {
     let mut scenario = Scenario::new();
     scenario.membership.members.pop();
     scenario.members.pop();
-    let finding = scenario.finding(ClusterHealth::Degraded);
-    assert_eq!(
-        finding.what,
-        "a cluster with two members cannot tolerate any failure"
-    );
+    let status = scenario.status();
+    assert_eq!(status.health, ClusterHealth::Degraded);
+    let kinds = Vec::from_iter(status.findings.iter().filter_map(Finding::kind));
+    assert_eq!(kinds, [FindingKind::TwoMembers, FindingKind::TooFewMembers]);
     assert!(scenario.evaluate(is_stable));
 }
 

@@ -139,11 +139,6 @@ fn a_second_recovery_does_not_list_the_nodes_that_the_first_removed() {
 }
 
 #[test]
-fn no_node_is_drained_without_a_replication_factor() {
-    assert!(!squorum_meta::ClusterMembership::default().is_drained(NodeId(5)));
-}
-
-#[test]
 fn a_node_that_a_recovery_removes_is_not_drained() {
     let is_drained = |fixture: &Fixture| {
         let membership = read::membership(&fixture.store).unwrap();

@@ -73,12 +73,12 @@ fn a_named_queue_is_kept_and_drained_by_another_run() {
 fn a_drain_reports_missing_messages_as_lost() {
     let fake = Fake::start(Faults::default());
     bench(&fake, "send --queue q --messages 50");
-    let report = bench(&fake, "drain --queue q --messages 60 --idle 500ms");
+    let report = bench(&fake, "drain --queue q --messages 60 --idle-timeout 500ms");
     assert_eq!(
         (report.lost, report.violations, report.passed()),
         (Some(10), 10, false)
     );
-    let report = bench(&fake, "drain --queue q --idle 500ms");
+    let report = bench(&fake, "drain --queue q --idle-timeout 500ms");
     assert_eq!(
         (report.lost, report.passed()),
         (None, true),

@@ -1,8 +1,8 @@
 use crate::bench;
 use crate::fake::{Fake, Faults};
 
-const PIPELINE: &str = "pipeline --batch 10 --messages 400 --connections 4 --idle 1s";
-const FIFO: &str = "fifo --groups 2 --batch 10 --messages 400 --connections 4 --idle 1s";
+const PIPELINE: &str = "pipeline --batch 10 --messages 400 --connections 4 --idle-timeout 1s";
+const FIFO: &str = "fifo --groups 2 --batch 10 --messages 400 --connections 4 --idle-timeout 1s";
 
 #[test]
 fn lost_messages_are_caught() {

@@ -96,7 +96,7 @@ mod tests {
     fn members_are_drained_one_at_a_time_from_the_highest_ordinal() {
         let (pods, mut status) = three_pods();
         assert_eq!(next_step(&pods, &status, 3, 6), Step::Done);
-        let (ordinal, node, shards) = (2, IDS[2].to_owned(), 0);
+        let (ordinal, node, shards) = (2, IDS[2].to_owned(), 1);
         assert_eq!(
             next_step(&pods, &status, 3, 1),
             Step::Drain { ordinal, node }
