@@ -32,7 +32,7 @@ fn a_good_server_passes_in_every_mode() {
 #[test]
 fn a_timed_run_waits_for_outstanding_messages() {
     let fake = Fake::start(Faults::default());
-    let line = "pipeline --duration 300ms --warm-up 100ms --connections 6 --backlog-max 50";
+    let line = "pipeline --duration 300ms --warm-up 100ms --connections 6 --max-backlog 50";
     let report = bench(&fake, line);
     assert!(report.passed(), "{report:?}");
     assert!(
