@@ -69,8 +69,12 @@ time_t time(time_t *result) {
 
 int pthread_cond_timedwait(pthread_cond_t *restrict condition, pthread_mutex_t *restrict mutex,
                            const struct timespec *restrict deadline) {
-    struct timespec real = shifted(*deadline, -shifts[0]);
-    return pthread_cond_clockwait(condition, mutex, CLOCK_REALTIME, &real);
+    // A condition does not reveal its clock, but no machine has been running for 30 years. With the
+    // wrong clock, jemalloc's background threads would never sleep.
+    int is_monotonic = deadline->tv_sec < 1000000000;
+    struct timespec real = shifted(*deadline, is_monotonic ? shifts[1] : -shifts[0]);
+    clockid_t clock = is_monotonic ? CLOCK_MONOTONIC : CLOCK_REALTIME;
+    return pthread_cond_clockwait(condition, mutex, clock, &real);
 }
 
 long syscall(long number, ...) {

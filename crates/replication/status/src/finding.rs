@@ -10,10 +10,8 @@ use crate::kind::{FindingKind, Severity};
 pub struct Finding {
     /// A stable identifier for the kind of finding. Scripts should check this field rather than the
     /// descriptive text.
-    // This is a string so that codes from newer nodes are preserved. Only older nodes omit it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(!default, !skip_serializing_if, with = "String")]
-    pub code: Option<String>,
+    // This is a string so that codes from newer nodes are preserved.
+    pub code: String,
     /// The urgency of the finding.
     pub severity: Severity,
     /// A one-line summary of the problem, with no final period.
@@ -33,7 +31,7 @@ impl Finding {
         next_step: impl Into<String>,
     ) -> Finding {
         Finding {
-            code: Some(kind.code().to_owned()),
+            code: kind.code().to_owned(),
             severity: kind.severities()[0],
             what: what.into(),
             why: why.into(),
@@ -52,8 +50,8 @@ impl Finding {
         self
     }
 
-    /// Returns the kind of the finding, or `None` if its code is missing or unknown to this version.
+    /// Returns the kind of the finding, or `None` if its code is unknown to this version.
     pub fn kind(&self) -> Option<FindingKind> {
-        FindingKind::from_code(self.code.as_deref()?)
+        FindingKind::from_code(&self.code)
     }
 }

@@ -62,8 +62,7 @@ impl PeerIncarnations {
     /// Records the applied entries in a member's report. Applied entries are committed, so the
     /// member must never lose them.
     pub(super) fn record_report(&self, report: &NodeReport) {
-        // Version 0.1.0 does not report the term of the applied entry, so skip groups where it is
-        // missing.
+        // The term is 0 if the replica has applied nothing.
         let groups = report.groups.iter().filter(|group| group.applied_term > 0);
         let applied = |group: &GroupReport| LogId::new(group.applied_term, group.applied_index);
         self.record_entries(

@@ -92,7 +92,7 @@ fn status(membership: &ClusterMembership, down: &[u64]) -> ClusterStatus {
 }
 
 fn codes(status: &ClusterStatus) -> Vec<&str> {
-    let mut codes = Vec::from_iter(status.findings.iter().filter_map(|it| it.code.as_deref()));
+    let mut codes = Vec::from_iter(status.findings.iter().map(|it| it.code.as_str()));
     codes.dedup();
     codes
 }

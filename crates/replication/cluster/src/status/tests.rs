@@ -784,7 +784,7 @@ fn a_message_that_several_members_lack_is_named_once() {
         });
     }
     let finding = scenario.finding(ClusterHealth::Degraded);
-    assert_eq!(finding.code.as_deref(), Some("messages-damaged"));
+    assert_eq!(finding.code, "messages-damaged");
     let text = serde_json::to_string(&finding).unwrap();
     assert!(text.contains("1 message is damaged") && text.contains("No replica has"));
     assert_eq!(text.matches("the-id in arn:jobs").count(), 1);

@@ -102,7 +102,7 @@ async fn watch_health(node: &ManagedNode, number: usize, shared: &Shared) {
     let mut reported = Vec::new();
     loop {
         let (status, at_ms) = (node.observer.status(), elapsed_ms());
-        let findings = Vec::from_iter(status.findings.iter().filter_map(|it| it.code.clone()));
+        let findings = Vec::from_iter(status.findings.iter().map(|it| it.code.clone()));
         let fitness = node.members.view.fitness().unwrap_or_default();
         if findings != reported {
             let texts = Vec::from_iter(status.findings.iter().map(|it| &it.what));
