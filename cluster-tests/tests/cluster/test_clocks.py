@@ -59,7 +59,8 @@ def test_a_node_that_was_behind_is_set_right(clocks, figures):
 
 def test_a_leader_that_is_an_hour_ahead_dies(clocks, figures):
     cluster, _ = clocks(HOUR, 0, 0)
-    wait_for(cluster.is_balanced)
+    ahead = cluster.nodes[0].status()["this_node"]
+    wait_for(lambda: ahead not in {it["leader"] for it in cluster.nodes[1].status()["groups"]})
     assert_seconds_last(cluster, figures, 0, 1, 2)
     cluster.kill(0)
     assert_seconds_last(cluster, figures, 1, 2)
