@@ -13,7 +13,7 @@ PAGE = ROOT / "docs/reference/configuration.md"
 # Settings whose default the page describes in words, because it depends on the machine or on
 # another setting.
 IN_WORDS = {"name", "advertise", "memtable-mib", "checkpoint-mib", "max-metadata-mib-per-account"}
-IN_WORDS |= {"require-tls"}
+IN_WORDS |= {"replication-factor", "require-tls"}
 # The ways in which the page says that a setting is unset. `squorum config show` prints "-".
 UNSET = {"", "unlimited", "all regions"}
 
