@@ -120,10 +120,9 @@ QUEUE_CASES: list[dict] = [
         )
         for count in (0, 1001)
     ),
-    _list(
-        "token that nobody gave",
-        {"MaxResults": 1, "NextToken": "no token"},
-        "Invalid or expired next token.",
+    *(
+        _list(f"token {it!r}", {"MaxResults": 1, "NextToken": it}, "Invalid or expired next token.")
+        for it in ("no token", "not-a-token")
     ),
     _list(
         "token without MaxResults",

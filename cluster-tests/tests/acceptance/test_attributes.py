@@ -165,7 +165,9 @@ def test_encryption_settings(queue):
     assert found["SqsManagedSseEnabled"] == "false"
 
 
-@pytest.mark.fact("attribute.counters", "queue.counters", "message.delayed")
+@pytest.mark.fact(
+    "attribute.counters", "queue.counters", "message.delayed", "visibility.zero-returns"
+)
 def test_counters(queue):
     """Visible, in flight and delayed, exact at once."""
     made = queue()

@@ -161,17 +161,3 @@ def test_clearing_the_kms_key_does_not_restore_managed_encryption(queue):
     made.set(KmsMasterKeyId="")
     shown = {name: it for name, it in made.attributes("All").items() if name[:3] in ("Kms", "Sqs")}
     assert shown == {"SqsManagedSseEnabled": "false"}
-
-
-def test_ranges_of_max_results(sqs, queue):
-    prefix = "Value for parameter MaxResults is invalid. Reason: "
-    with refused(
-        "InvalidParameterValue", prefix + "MaxResults must be an integer between 1 and 1000."
-    ):
-        sqs.list_queues(MaxResults=1001)
-    with refused(
-        "InvalidParameterValue", prefix + "You must enter a number that's between 1 and 10."
-    ):
-        sqs.list_message_move_tasks(SourceArn=queue().arn, MaxResults=11)
-    with refused("InvalidParameterValue", "Invalid or expired next token."):
-        sqs.list_queues(MaxResults=5, NextToken="not-a-token")

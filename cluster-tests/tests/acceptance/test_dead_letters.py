@@ -30,31 +30,26 @@ def until_moved(source, dead, wait=5):
     return dead.receive_one(wait=wait)
 
 
-@pytest.mark.fact("dead-letter.when", "dead-letter.kept", "message.id")
+@pytest.mark.fact(
+    "dead-letter.when", "dead-letter.kept", "message.id", "dead-letter.age", "message.fair-queues"
+)
 def test_moved_when_received_once_too_often(queue):
     """`maxReceiveCount` receives are answered; the next one moves instead."""
     dead = queue()
     source = queue(RedrivePolicy=policy(dead, 2), VisibilityTimeout=0)
-    sent = source.send("a", MessageAttributes=KIND)
-    assert [source.receive_one()["Body"] for _ in range(2)] == ["a", "a"]
+    sent = source.send("a", group="tenant", MessageAttributes=KIND)
+    first, second = source.receive_one(), source.receive_one()
+    assert first["Body"] == second["Body"] == "a"
     moved = until_moved(source, dead)
     assert moved["MessageId"] == sent["MessageId"]
     assert moved["Body"] == "a"
     assert moved["MD5OfMessageAttributes"] == sent["MD5OfMessageAttributes"]
     attributes = moved["Attributes"]
     assert attributes["ApproximateReceiveCount"] == "3"
-    assert attributes["DeadLetterQueueSourceArn"] == arn(source)
-
-
-@pytest.mark.fact("dead-letter.kept", "dead-letter.age")
-def test_time_of_sending_is_kept(queue):
-    dead = queue()
-    source = queue(RedrivePolicy=policy(dead), VisibilityTimeout=0)
-    source.send("a")
-    first = source.receive_one()["Attributes"]
-    moved = until_moved(source, dead)["Attributes"]
+    assert attributes["MessageGroupId"] == "tenant"
     for name in ("SentTimestamp", "ApproximateFirstReceiveTimestamp"):
-        assert moved[name] == first[name]
+        assert attributes[name] == first["Attributes"][name]
+    assert attributes["DeadLetterQueueSourceArn"] == arn(source)
 
 
 @pytest.mark.fact("dead-letter.age")
@@ -100,16 +95,6 @@ def test_deduplication_does_not_swallow_dead_letters(fifo):
     found.append(dead.receive_one())
     assert [message["Body"] for message in found] == ["sent", "moved"]
     assert found[1]["MessageId"] == message_id
-
-
-@pytest.mark.fact("message.fair-queues")
-def test_groups_of_tenants_are_kept(queue):
-    """Also where fair queues find their tenants."""
-    dead = queue()
-    source = queue(RedrivePolicy=policy(dead), VisibilityTimeout=0)
-    source.send("a", group="tenant")
-    source.receive_one()
-    assert until_moved(source, dead)["Attributes"]["MessageGroupId"] == "tenant"
 
 
 @pytest.mark.fact("attribute.redrive-removal", "attribute.redrive-allow")

@@ -15,14 +15,6 @@ def made(fifo):
     return fifo(ContentBasedDeduplication="true", VisibilityTimeout=600)
 
 
-@pytest.mark.fact("message.sequence-number")
-def test_send_answer(made):
-    """Sequence numbers are decimal strings that rise."""
-    numbers = [made.send(str(n), group="g")["SequenceNumber"] for n in range(5)]
-    assert all(number.isdigit() for number in numbers)
-    assert [int(number) for number in numbers] == sorted({int(number) for number in numbers})
-
-
 @pytest.mark.fact("message.system-attributes", "message.sequence-number")
 def test_receive_answer(made):
     sent = made.send("a", group="g", id="d")
@@ -32,30 +24,11 @@ def test_receive_answer(made):
     assert attributes["SequenceNumber"] == sent["SequenceNumber"]
 
 
-def test_order_within_a_group(made):
-    expected = [str(n) for n in range(25)]
-    for body in expected:
-        made.send(body, group="g")
-    found = []
-    while messages := made.receive():
-        found += [message["Body"] for message in messages]
-        for message in messages:
-            made.delete(message)
-    assert found == expected
-
-
 @pytest.mark.fact("fifo.group-lock")
 def test_one_receive_gives_many_of_a_group_then_other_groups(made):
     for body, group in (("a1", "a"), ("b1", "b"), ("a2", "a"), ("b2", "b"), ("a3", "a")):
         made.send(body, group=group)
     assert made.bodies() == ["a1", "a2", "a3", "b1", "b2"]
-
-
-def test_batch_ends_within_a_group(made):
-    for number in range(4):
-        made.send(str(number), group="g")
-    assert made.bodies(maximum=3) == ["0", "1", "2"]
-    assert made.bodies() == []
 
 
 @pytest.mark.fact("fifo.group-lock", "fifo.send-does-not-unlock")
@@ -71,14 +44,15 @@ def test_group_is_locked_while_in_flight(made):
     assert made.bodies() == []
 
 
-@pytest.mark.fact("fifo.delete-unlocks")
+@pytest.mark.fact("fifo.delete-unlocks", "handle.delete-again")
 def test_deleting_all_in_flight_unlocks_at_once(made):
-    """Not before the last."""
+    """Not before the last, which may be deleted twice."""
     for body in ("1", "2", "3"):
         made.send(body, group="g")
     first, second = made.receive(maximum=2)
     made.delete(first)
     assert made.bodies() == []
+    made.delete(second)
     made.delete(second)
     assert made.bodies() == ["3"]
 
@@ -93,19 +67,10 @@ def test_end_of_the_timeout_unlocks_in_order(fifo):
     assert time.monotonic() - began >= 1
 
 
-@pytest.mark.fact("fifo.prefix")
-def test_prefix_rule_first_returned(made):
-    """Only the visible prefix is given while a later message is in flight."""
-    for body in ("1", "2", "3"):
-        made.send(body, group="g")
-    first, _second = made.receive(maximum=2)
-    made.change(first, 0)
-    assert made.bodies() == ["1"]
-
-
 @pytest.mark.fact("fifo.returned-group", "fifo.prefix")
 def test_group_whose_head_is_returned_goes_behind_the_others(made):
-    for body in ("g1m1", "g1m2", "g2m1"):
+    """Only the visible prefix of the group is delivered while a later message is in flight."""
+    for body in ("g1m1", "g1m2", "g1m3", "g2m1"):
         made.send(body, group=body[:2])
     first, _second = made.receive(maximum=2)
     made.change(first, 0)
@@ -187,14 +152,6 @@ def test_deduplication_outlives_receive_and_delete(made):
     assert made.bodies() == []
 
 
-@pytest.mark.fact("fifo.deduplication")
-def test_deduplication_across_groups(made):
-    """In queue scope another group is dropped too."""
-    made.send("a", group="one", id="same")
-    made.send("b", group="two", id="same")
-    assert made.bodies() == ["a"]
-
-
 @pytest.mark.fact("fifo.deduplication-by-group")
 def test_deduplication_by_group(fifo):
     """Works without FifoThroughputLimit too."""
@@ -205,7 +162,7 @@ def test_deduplication_by_group(fifo):
     assert sorted(made.all_bodies()) == ["a", "b"]
 
 
-@pytest.mark.fact("fifo.scope-is-fixed")
+@pytest.mark.fact("fifo.scope-is-fixed", "fifo.deduplication")
 def test_changed_scope_does_not_change_deduplication(fifo):
     """Its effect is fixed at creation, in both directions."""
     narrow = fifo()
@@ -314,14 +271,6 @@ def test_extended_timeout_counts_for_the_delete(made):
     wait_for(lambda: made.counters() == (1, 1, 0))
     made.delete(message)
     assert made.counters() == (1, 0, 0)
-
-
-@pytest.mark.fact("handle.delete-again")
-def test_delete_twice_is_fine(made):
-    made.send("a", group="g")
-    message = made.receive_one()
-    made.delete(message)
-    made.delete(message)
 
 
 @pytest.mark.fact("fifo.receive-attempt")

@@ -7,7 +7,6 @@ import pytest
 from squorum_tests.nodes.node import Node
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.queue import Queue
-from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.core
 
@@ -37,9 +36,3 @@ def test_a_queue_named_health_keeps_its_urls(own_node):
         assert (status, "<MessageId>" in text) == (200, True)
     assert "first" in Queue(sqs, url).all_bodies(wait=0)
     assert get(own_node, "/000000000000/health")[0] != 200
-
-
-def test_it_fails_without_a_majority(cluster):
-    wait_for(lambda: get(cluster.nodes[0], "/health")[0] == 200)
-    cluster.kill(1, 2)
-    wait_for(lambda: get(cluster.nodes[0], "/health") == (503, "not ready\n"))

@@ -48,25 +48,15 @@ def assert_woken(poll: Poll, since: float, bodies: list[str]):
 
 
 @pytest.mark.core
-@pytest.mark.fact("poll.wakes")
+@pytest.mark.fact("poll.wakes", "poll.one-is-enough")
 @best_of_three
 def test_send_wakes(queue, poll):
+    """The poll asks for ten messages, and does not wait to fill the batch."""
     made = queue()
     waiting = poll(made)
     sent = time.monotonic()
     made.send("hello")
     assert_woken(waiting, sent, ["hello"])
-
-
-@pytest.mark.fact("poll.one-is-enough")
-@best_of_three
-def test_one_message_is_enough(queue, poll):
-    """It does not wait to fill the batch."""
-    made = queue()
-    waiting = poll(made, maximum=10)
-    sent = time.monotonic()
-    made.send("one")
-    assert_woken(waiting, sent, ["one"])
 
 
 @best_of_three

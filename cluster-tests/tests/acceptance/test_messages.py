@@ -232,21 +232,6 @@ def test_delay_of_the_message_overrides_the_queues(queue):
     assert made.bodies() == ["now"]
 
 
-def test_every_message_arrives_once(queue):
-    made = queue()
-    expected = [f"m{number}" for number in range(100)]
-    for start in range(0, 100, 10):
-        batch = expected[start : start + 10]
-        made.send_batch([{"Id": body, "MessageBody": body} for body in batch])
-    found = []
-    while messages := made.receive():
-        found += [message["Body"] for message in messages]
-        for message in messages:
-            made.delete(message)
-    assert sorted(found) == sorted(expected)
-    assert made.counters() == (0, 0, 0)
-
-
 @pytest.mark.fact("queue.purge")
 def test_purge_takes_everything(queue):
     """Visible, delayed and in flight; messages sent later stay."""

@@ -167,24 +167,6 @@ def test_list_by_prefix(sqs, unique):
 
 
 @pytest.mark.fact("limit.lists")
-def test_list_in_pages(sqs, unique):
-    """NextToken only when MaxResults was given and more is there."""
-    prefix = unique()
-    urls = {sqs.create_queue(QueueName=f"{prefix}-{n}")["QueueUrl"] for n in range(5)}
-    found, token = [], None
-    while True:
-        page = {"NextToken": token} if token else {}
-        answer = sqs.list_queues(QueueNamePrefix=prefix, MaxResults=2, **page)
-        assert len(answer["QueueUrls"]) <= 2
-        found += answer["QueueUrls"]
-        token = answer.get("NextToken")
-        if token is None:
-            break
-    assert len(found) == 5
-    assert set(found) == urls
-
-
-@pytest.mark.fact("limit.lists")
 def test_pages_end(sqs, unique):
     """A full page that is the last one has no token, and a list without pages never has."""
     prefix = unique()

@@ -5,7 +5,6 @@ import time
 import pytest
 
 from squorum_tests.sqs.queue import refused
-from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.core
 
@@ -45,16 +44,6 @@ def test_zero_leaves_the_message_visible_and_counts(queue):
     assert made.counters() == (1, 0, 0)
 
 
-@pytest.mark.fact("handle.delete-again")
-def test_delete_is_idempotent(queue):
-    made = queue()
-    made.send()
-    message = made.receive_one()
-    made.delete(message)
-    made.delete(message)
-    assert made.counters() == (0, 0, 0)
-
-
 @pytest.mark.fact("handle.new-with-each-receive")
 def test_any_earlier_handle_deletes(queue):
     """Also after the timeout."""
@@ -66,7 +55,7 @@ def test_any_earlier_handle_deletes(queue):
     assert made.counters() == (0, 0, 0)
 
 
-@pytest.mark.fact("handle.new-with-each-receive")
+@pytest.mark.fact("handle.new-with-each-receive", "visibility.change-after-expiry")
 def test_any_earlier_handle_changes_the_timeout(queue):
     """Also when another receiver has the message."""
     made = queue()
@@ -91,7 +80,7 @@ def test_deleted_message_never_comes_back(queue):
     assert sum(made.counters()) == 1
 
 
-def test_damaged_handle_is_refused(queue):
+def test_a_damaged_handle_or_that_of_another_queue_is_refused(queue):
     made = queue()
     made.send()
     handle = made.receive_one()["ReceiptHandle"]
@@ -99,26 +88,9 @@ def test_damaged_handle_is_refused(queue):
     damaged = handle[:middle] + ("A" if handle[middle] != "A" else "B") + handle[middle + 1 :]
     with refused("ReceiptHandleIsInvalid"):
         made.delete({"ReceiptHandle": damaged})
-    assert made.counters() == (0, 1, 0)
-
-
-def test_handle_of_another_queue_is_refused(queue):
-    one, other = queue(), queue()
-    one.send()
-    message = one.receive_one()
     with refused("ReceiptHandleIsInvalid"):
-        other.delete(message)
-    assert one.counters() == (0, 1, 0)
-
-
-@pytest.mark.fact("visibility.zero-returns")
-def test_change_to_zero_returns_the_message_at_once(queue):
-    made = queue()
-    made.send()
-    message = made.receive_one()
-    made.change(message, 0)
-    assert made.counters() == (1, 0, 0)
-    assert made.receive_one()["MessageId"] == message["MessageId"]
+        queue().delete({"ReceiptHandle": handle})
+    assert made.counters() == (0, 1, 0)
 
 
 def test_extension_and_shortening(queue):
@@ -143,16 +115,6 @@ def test_changed_timeout_is_not_kept(queue):
     made.change(made.receive_one(VisibilityTimeout=600), 1)
     made.receive_one()
     assert made.counters() == (1, 0, 0)
-
-
-@pytest.mark.fact("visibility.change-after-expiry")
-def test_change_after_the_timeout_is_fine(queue):
-    """On a standard queue."""
-    made = queue()
-    made.send()
-    message = made.receive_one(VisibilityTimeout=1)
-    wait_for(lambda: made.counters() == (1, 0, 0))
-    made.change(message, 600)
 
 
 @pytest.mark.fact("limit.visibility")
@@ -187,16 +149,7 @@ def test_receive_gives_at_most_what_was_asked(queue, sqs):
     assert 1 <= len(made.receive(maximum=3)) <= 3
 
 
-@pytest.mark.fact("message.order", "poll.short")
-def test_best_effort_order(queue):
-    """One partition, one consumer: as sent."""
-    made = queue()
-    for number in range(5):
-        made.send(str(number))
-    assert made.bodies() == ["0", "1", "2", "3", "4"]
-
-
-@pytest.mark.fact("message.order", "message.returns-to-the-back")
+@pytest.mark.fact("message.order", "message.returns-to-the-back", "poll.short")
 def test_received_three_times_goes_to_the_back(queue):
     """A message that nobody deletes does not stand before the others for ever."""
     made = queue(VisibilityTimeout=0)

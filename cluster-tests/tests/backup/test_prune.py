@@ -3,6 +3,7 @@
 import shutil
 
 from squorum_tests.backup import backlog
+from squorum_tests.faults.damage import flip
 
 
 def test_a_new_cluster_does_not_displace_the_last_backup_of_a_lost_one(start_node, repository):
@@ -29,14 +30,16 @@ def test_a_named_backup_is_kept_and_never_counts_as_the_newest(start_node, repos
     assert stray.exists()
 
 
-def test_an_incomplete_backup_does_not_replace_intact_ones(start_node, repository):
+def test_a_damaged_or_incomplete_backup_does_not_replace_intact_ones(start_node, repository):
     intact = repository.create_id(node := start_node())
     old_chunks = repository.chunks()
     backlog.send(node, range(10))
     incomplete = repository.create_id(node)
-    min(repository.chunks() - old_chunks).unlink()
-    assert "nothing was deleted" in repository.fail("prune", "--keep", "1")
-    assert repository.ids() == [intact, incomplete]
+    chunk = max(repository.chunks() - old_chunks, key=lambda it: it.stat().st_size)
+    for damage in (lambda: flip(chunk, chunk.stat().st_size - 1), chunk.unlink):
+        damage()
+        assert "nothing was deleted" in repository.fail("prune", "--keep", "1")
+        assert repository.ids() == [intact, incomplete]
 
 
 def test_a_target_without_backups_is_an_error(repository):

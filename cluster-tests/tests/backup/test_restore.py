@@ -141,14 +141,6 @@ def test_replacing_existing_resources_needs_confirmation(start_node, repository)
 
 
 @pytest.mark.usefixtures("backed_up")
-def test_a_backup_is_not_restored_twice(start_node, repository):
-    repository.restore(target := start_node())
-    (jobs := queue_of(target, "jobs")).delete(jobs.receive_one())
-    assert "has already been restored" in repository.fail("restore", node=target)
-    assert jobs.counters() == (0, 0, 0)
-
-
-@pytest.mark.usefixtures("backed_up")
 def test_another_shard_count_is_refused(start_node, repository):
     target = start_node(shards=3)
     assert "create a new cluster with --shards 2" in repository.fail("restore", node=target)

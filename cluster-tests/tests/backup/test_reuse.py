@@ -93,13 +93,3 @@ def test_a_restore_finds_an_unusable_chunk_before_it_changes_the_cluster(
         bucket.s3.put(key, intact)
     bucket.restore(target)
     backlog.consume(target, range(10))
-
-
-def test_prune_keeps_intact_backups_while_the_newest_is_damaged(repository, start_node):
-    intact, old_chunks = repository.create_id(node := start_node()), repository.chunks()
-    backlog.send(node, range(2))
-    damaged = repository.create_id(node)
-    chunk = max(repository.chunks() - old_chunks, key=lambda it: it.stat().st_size)
-    chunk.write_bytes(flipped(chunk.read_bytes()))
-    assert "nothing was deleted" in repository.fail("prune", "--keep", "1")
-    assert repository.ids() == [intact, damaged]

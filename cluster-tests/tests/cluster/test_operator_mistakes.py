@@ -86,8 +86,12 @@ def test_quick_restarts_are_not_taken_for_copies(cluster):
         assert not [what for what in findings(node) if "rejected" in what]
 
 
-def test_a_lost_member_is_replaced_by_name_after_a_restart(cluster):
+def test_a_lost_member_prevents_a_drain_and_is_replaced_by_name_after_a_restart(cluster):
     cluster.kill_and_wipe(2)
+    drain = ("node", "drain", "node2", "--no-wait", "--allow-fewer-replicas")
+    assert "the cluster would become unavailable" in cluster.fail(*drain)
+    client.sqs(cluster.nodes[0].endpoint).create_queue(QueueName="still-served")
+
     cluster.nodes[0].stop()
     cluster.start_node(0)
     names = {"node1", "node2", "node3"}
@@ -99,10 +103,3 @@ def test_a_lost_member_is_replaced_by_name_after_a_restart(cluster):
     error = cluster.fail("node", "replace", "node3")
     assert "node node3 is still running" in error
     assert "drain" not in error
-
-
-def test_a_drain_that_would_stop_the_cluster_is_rejected(cluster):
-    cluster.kill_and_wipe(2)
-    drain = ("node", "drain", "node2", "--no-wait", "--allow-fewer-replicas")
-    assert "the cluster would become unavailable" in cluster.fail(*drain)
-    client.sqs(cluster.nodes[0].endpoint).create_queue(QueueName="still-served")

@@ -10,6 +10,7 @@ from squorum_tests.size import LONG, size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue, queue_on
 from squorum_tests.sqs.raw_http import RawConnection
+from squorum_tests.sqs.signatures import Request
 from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.probe import SendProbe
 from squorum_tests.workloads.scenarios import endpoint_of
@@ -69,12 +70,16 @@ def assert_boto3_pauses_between_retries(endpoint: str, url: str) -> None:
 
 @pytest.mark.core
 def test_last_node_alive_refuses_at_once(cluster, url):
+    last = cluster.nodes[0]
+    health = Request("GET", f"{last.place.host}:{last.port}", "/health")
+    wait_for(lambda: health.send().status == 200)
     cluster.kill(1, 2)
-    wait_until_cut_off(last := cluster.nodes[0])
+    wait_until_cut_off(last)
     assert_refuses_all(last.place, url)
     assert last.status()["health"] == "unavailable"
     assert last.admin_get("/health/ready")[0] == 503
     assert last.admin_get("/health/live")[0] == 200
+    assert wait_for(health.send, until=lambda it: it.status == 503).body == b"not ready\n"
     assert_boto3_pauses_between_retries(last.endpoint, url)
 
     with SendProbe(last.place, url, timeout_seconds=0.5) as probe:

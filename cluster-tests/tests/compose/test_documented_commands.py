@@ -53,8 +53,7 @@ def test_data_outlives_the_containers_until_it_is_destroyed(cluster):
         assert cluster.project not in docker.run("docker", kind, "ls")
 
 
-@pytest.mark.documented("docker network", "scripts/compose exec -T node1 squorum status")
-def test_node_is_taken_off_the_network_and_put_back(cluster):
+def take_off_the_network_and_put_back(cluster) -> None:
     off, on = (c for c in commands(COMPOSE_PAGE) if c.startswith("docker network"))
     cluster.wait_until_well()
     docker.run(*as_here(cluster, off))
@@ -90,7 +89,9 @@ def test_the_chaos_plan_passes(tmp_path, image):
     "scripts/compose up",
     "scripts/compose exec -T node1 squorum node replace",
 )
-def test_node_whose_volume_is_lost_is_replaced(cluster):
+@pytest.mark.documented("docker network", "scripts/compose exec -T node1 squorum status")
+def test_node_is_reconnected_and_then_replaced_when_its_volume_is_lost(cluster):
+    take_off_the_network_and_put_back(cluster)
     shown_here = commands(COMPOSE_PAGE)
     begin = next(n for n, c in enumerate(shown_here) if c.startswith("docker rm"))
     remove, forget, start, replace = shown_here[begin : begin + 4]

@@ -51,12 +51,6 @@ DRAIN_SECONDS_MAX = 120.0
 SENT_MEANWHILE_MIN = 10
 
 
-def test_name_has_three_addresses(cluster):
-    printed = docker.run(*cluster.client_command(RESOLVE, str(PORT)))
-    answers = [set(line.split()) for line in printed.splitlines()]
-    assert answers == [{place.host for place in cluster.places}] * 20
-
-
 @pytest.mark.long("repeats the faults of tests/cluster in containers")
 def test_client_in_a_container_notices_no_death(cluster):
     """SIGKILL of each node in turn."""
@@ -68,8 +62,12 @@ def test_client_in_a_container_notices_no_death(cluster):
             wait_for_progress(sent)
 
 
-def test_client_in_a_container_notices_no_upgrade(cluster, image):
+def test_client_in_a_container_has_three_addresses_and_notices_no_upgrade(cluster, image):
     """`make cluster` again, with another image."""
+    printed = docker.run(*cluster.client_command(RESOLVE, str(PORT)))
+    answers = [set(line.split()) for line in printed.splitlines()]
+    assert answers == [{place.host for place in cluster.places}] * 20
+
     other = f"{image}-upgraded"
     docker.run("docker", "tag", image, other)
     before = [node.pid for node in cluster.nodes]

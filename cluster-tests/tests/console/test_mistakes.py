@@ -171,19 +171,12 @@ def test_an_invalid_policy_is_refused_with_its_cause(console, scene):
     queue = scene.queue("orders")
     console.open(queue_route("orders", "settings"))
     console.button("Edit the access policy").click()
-    console.field("Policy (JSON)").fill('{"Statement":[{"Effect":"Alow","Action":"sqs:*"}]}')
-    console.submit("Save")
-    cause = 'statement 1: Effect must be Allow or Deny, but is "Alow"'
-    expect(console.dialog.get_by_role("alert")).to_contain_text(cause)
-    assert "Policy" not in queue.attributes()
-
-
-@LONG
-def test_a_policy_without_a_statement_is_refused(console, scene):
-    queue = scene.queue("orders")
-    console.open(queue_route("orders", "settings"))
-    console.button("Edit the access policy").click()
-    console.field("Policy (JSON)").fill('{"a":1}')
-    console.submit("Save")
-    expect(console.dialog.get_by_role("alert")).to_contain_text("The policy has no Statement")
-    assert "Policy" not in queue.attributes()
+    misspelled = '{"Statement":[{"Effect":"Alow","Action":"sqs:*"}]}'
+    for policy, cause in (
+        (misspelled, 'statement 1: Effect must be Allow or Deny, but is "Alow"'),
+        ('{"a":1}', "The policy has no Statement"),
+    ):
+        console.field("Policy (JSON)").fill(policy)
+        console.submit("Save")
+        expect(console.dialog.get_by_role("alert")).to_contain_text(cause)
+        assert "Policy" not in queue.attributes()

@@ -72,15 +72,17 @@ def test_a_node_is_added_and_drained_then_added_again_and_removed(cluster_of_thr
 
 
 @pytest.mark.documented("squorum node prepare-stop")
-@pytest.mark.parametrize("page", [NODES_PAGE, UPGRADES_PAGE])
-def test_a_node_gets_a_stop_permit_and_restarts(cluster_of_three, page):
-    cluster, first = cluster_of_three, cluster_of_three.nodes[0]
-    assert_ends_as_shown(run(cluster, shown(page, "squorum node prepare-stop")), page)
-    assert first.stop() == 0
-    cluster.start_node(0)
-    assert run(cluster, "squorum health") == "ready\n"
-    # The metadata leader ends the permit after it has learned of the restart.
-    wait_for(lambda: not any(member["has_stop_permit"] for member in first.status()["nodes"]))
+def test_a_node_gets_a_stop_permit_and_restarts(cluster_of_three):
+    cluster = Cluster(cluster_of_three.nodes[:3])
+    first = cluster.nodes[0]
+    for page in (NODES_PAGE, UPGRADES_PAGE):
+        cluster.wait_until_well()
+        assert_ends_as_shown(run(cluster, shown(page, "squorum node prepare-stop")), page)
+        assert first.stop() == 0
+        cluster.start_node(0)
+        assert run(cluster, "squorum health") == "ready\n"
+        # The metadata leader ends the permit after it has learned of the restart.
+        wait_for(lambda: not any(member["has_stop_permit"] for member in first.status()["nodes"]))
 
 
 @pytest.mark.documented("sudo tar", "sudo mv", "sudo mkdir")

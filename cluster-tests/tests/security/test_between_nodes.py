@@ -46,6 +46,7 @@ def test_plain_connections_end_once_nobody_needs_them(cluster, tmp_path):
     before, after = (f"{moved.place.host}:{port}" for port in (CLUSTER_PORT, CLUSTER_PORT + 1))
     moved.arguments = tuple(after if given == before else given for given in moved.arguments)
     give_certificates(cluster, tmp_path / "tls")
+    assert "certificate required" in alert_for(stranger(), cluster)
     keys.wait_until_plain_connections_end(cluster)
     assert not any(answers_plainly(node) for node in cluster.nodes)
     assert queue.receive_one()["Body"] == "before"
@@ -92,11 +93,6 @@ def alert_for(context: ssl.SSLContext, cluster: Cluster) -> str:
     ):
         stream.recv(1)
     return str(caught.value).lower().replace("_", " ")
-
-
-def test_whoever_has_no_certificate_gets_an_alert(cluster, tmp_path):
-    give_certificates(cluster, tmp_path / "tls")
-    assert "certificate required" in alert_for(stranger(), cluster)
 
 
 def send_marked(cluster: Cluster, marker: str, file: Path) -> bytes:
