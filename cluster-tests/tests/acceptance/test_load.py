@@ -4,13 +4,14 @@ import pytest
 
 from squorum_tests.nodes.load import load
 from squorum_tests.size import size
+from squorum_tests.variants import long_variant
 
 SECONDS = size(1, 60)
 ACCOUNTS = ("lost", "duplicates", "disordered", "damaged", "foreign", "errors")
 
 
 @pytest.mark.one_protocol
-@pytest.mark.parametrize("batch", [1, 10])
+@pytest.mark.parametrize("batch", [long_variant(1), 10])
 @pytest.mark.parametrize(
     ("suffix", "mode", "options"),
     [

@@ -10,6 +10,7 @@ from squorum_tests.backup.repository import Directory
 from squorum_tests.faults import disk_image
 from squorum_tests.faults.admin_proxy import admin_proxy
 from squorum_tests.size import seed, size
+from squorum_tests.variants import long_variant
 
 OLD, NEW = range(20), range(40)
 
@@ -132,7 +133,7 @@ def test_a_damaged_manifest_stops_prune_and_is_not_skipped(backups, start_node, 
 
 @pytest.mark.root
 @pytest.mark.skipif(not disk_image.is_supported("ext4"), reason="needs root to mount ext4")
-@pytest.mark.parametrize("free_bytes", [0, 300_000])
+@pytest.mark.parametrize("free_bytes", [long_variant(0), 300_000])
 def test_a_full_target_leaves_older_backups_intact(start_node, tmp_path, free_bytes):
     with disk_image.DiskImage(tmp_path / "target", 32 << 20) as disk:
         repository = Directory(disk.mount_point / "repository")

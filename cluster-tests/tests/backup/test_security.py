@@ -12,6 +12,7 @@ from squorum_tests.sqs.access_keys import ANY, ROOT
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.queue import code_of
+from squorum_tests.variants import long_variant
 from squorum_tests.waiting import wait_for
 
 SECRET_BODY = "sent after the restore"
@@ -72,7 +73,7 @@ def test_a_restored_cluster_can_be_backed_up_and_restored(
         contents.check(node, filled, function)
 
 
-@pytest.mark.parametrize("encryption", ["file", "kms"])
+@pytest.mark.parametrize("encryption", [long_variant("file"), "kms"])
 def test_an_unencrypted_backup_is_restored_into_an_encrypted_cluster(
     start_node, secured, repository, encryption
 ):

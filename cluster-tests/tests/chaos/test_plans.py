@@ -10,6 +10,7 @@ from squorum_tests.faults.sqs_proxy import proxy
 from squorum_tests.programs.chaos import Chaos, write_plan
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
+from squorum_tests.variants import long_variant
 
 
 def start(directory, endpoint, faults, *arguments, **options):
@@ -64,7 +65,9 @@ def test_a_faulty_server_is_caught(tmp_path, own_node):
 
 
 @pytest.mark.parametrize(
-    "number", [signal.SIGINT, signal.SIGHUP, signal.SIGKILL], ids=lambda number: number.name
+    "number",
+    [signal.SIGINT, long_variant(signal.SIGHUP), signal.SIGKILL],
+    ids=lambda number: number.name,
 )
 def test_the_fault_is_healed_when_the_run_is_stopped(tmp_path, own_node, number):
     fault = {"name": "slow", "inject": "touch injected; sleep 600", "heal": "echo done >> healed"}

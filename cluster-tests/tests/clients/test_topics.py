@@ -28,11 +28,13 @@ PROGRAMS = {
     "javascript": ("javascript", ["node", "fan-out.js"], []),
     "rust": ("rust", [clients.built("squorum-rust-client"), "fan-out"], []),
 }
+# The short form runs the AWS CLI against SNS in the tutorial about topics.
+COMMON = ("boto3", "boto3-debian", "javascript")
 
 
 @pytest.mark.parametrize(
     "which",
-    [pytest.param(n, marks=pytest.mark.every_client if n == "rust" else ()) for n in PROGRAMS],
+    [pytest.param(n, marks=() if n in COMMON else pytest.mark.every_client) for n in PROGRAMS],
 )
 def test_fan_out(node, queue, unique, which):
     folder, program, aws = PROGRAMS[which]

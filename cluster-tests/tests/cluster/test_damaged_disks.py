@@ -118,6 +118,7 @@ def test_nobody_puts_anything_away_when_all_are_damaged(cluster):
     assert set(queue.all_bodies()) == BODIES
 
 
+@pytest.mark.long("the short form covers the wait and the rebuild with a bad sector")
 def test_a_damaged_node_waits_until_the_others_serve_without_it(cluster):
     queue, node = send(cluster), cluster.nodes[1]
     former = identity(node)

@@ -12,7 +12,7 @@ from squorum_tests.size import LONG, size
 from squorum_tests.sqs.topic import queue_at
 from squorum_tests.workloads.probe import SendProbe
 
-KILLS = size(5, 100)
+KILLS = size(2, 100)
 P50_SECONDS_MAX = 0.5
 P99_SECONDS_MAX = 1.2
 SETTLE_SECONDS = size(0.0, 1.0)

@@ -15,6 +15,7 @@ from squorum_tests.size import LONG, size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import body_of, drain, send_all, tag_of
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.variants import long_variant
 from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.taking import take
 from squorum_tests.workloads.traffic import Traffic
@@ -127,10 +128,7 @@ def run_round(cluster, disks, number, full):
 
 
 @pytest.mark.long("test_full_disks.py has a short form")
-@pytest.mark.parametrize(
-    "file_system",
-    ["ext4", pytest.param("xfs", marks=pytest.mark.long("repeats the campaign of ext4"))],
-)
+@pytest.mark.parametrize("file_system", ["ext4", "xfs"])
 def test_consumers_drain_and_sends_resume(mount, make_cluster, figures, file_system):
     disks = [mount(file_system, f"disk{n}") for n in range(3)]
     cluster = make_cluster(data_dirs=[disk.mount_point / "data" for disk in disks])
@@ -153,7 +151,7 @@ def test_consumers_drain_and_sends_resume(mount, make_cluster, figures, file_sys
         assert max(resumed) <= TAKEN_AGAIN_SECONDS_MAX
 
 
-@pytest.mark.parametrize("file_system", ["ext4", "xfs"])
+@pytest.mark.parametrize("file_system", ["ext4", long_variant("xfs")])
 def test_a_program_that_takes_every_freed_block_stops_no_node(mount, make_node, file_system):
     disk = mount(file_system)
     node = make_node(data_dir=disk.mount_point / "data")

@@ -11,6 +11,7 @@ from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue, queue_on
 from squorum_tests.sqs.raw_http import RawConnection
 from squorum_tests.sqs.signatures import Request
+from squorum_tests.variants import long_variant
 from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.probe import SendProbe
 from squorum_tests.workloads.scenarios import endpoint_of
@@ -91,7 +92,7 @@ def test_last_node_alive_refuses_at_once(cluster, url):
     assert back <= bar
 
 
-@pytest.mark.parametrize("cut", ["isolate", "deafen", "mute"])
+@pytest.mark.parametrize("cut", [long_variant("isolate"), "deafen", "mute"])
 def test_cut_off_node_refuses_at_once_and_changes_nothing(cluster, url, cut):
     getattr(cluster, cut)(2)
     wait_until_cut_off(cluster.nodes[2])

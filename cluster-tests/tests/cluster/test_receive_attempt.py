@@ -16,7 +16,7 @@ from squorum_tests.size import LONG, seed, size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue, queue_on
 
-KILLS = size(4, 40)
+KILLS = size(2, 40)
 # Kills fall within this many times what a receive takes.
 DELAY_SHARE_MAX = 1.5
 TIMED_RECEIVES = 20

@@ -8,9 +8,10 @@ import pytest
 
 from squorum_tests.faults.sqs_proxy import proxy
 from squorum_tests.nodes.node import binary
+from squorum_tests.variants import long_variant
 
 
-@pytest.mark.parametrize("mode", ["pipeline", "fifo"])
+@pytest.mark.parametrize("mode", ["pipeline", long_variant("fifo")])
 def test_a_response_arrives_after_its_message_was_deleted(own_node, mode):
     first, deleted, released = threading.Lock(), threading.Event(), threading.Event()
 

@@ -10,12 +10,13 @@ from squorum_tests.browser.scene import Scene
 from squorum_tests.faults.fake_kms import FakeKms
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import create_queue
+from squorum_tests.variants import long_variant
 
 pytestmark = pytest.mark.xdist_group("console")
 
 
 @pytest.mark.parametrize(
-    ("region", "partition"), [("cn-north-1", "aws-cn"), ("us-gov-west-1", "aws-us-gov")]
+    ("region", "partition"), [("cn-north-1", "aws-cn"), long_variant("us-gov-west-1", "aws-us-gov")]
 )
 def test_a_topic_outside_the_default_partition_can_be_used(console, scene, region, partition):
     sqs = client.sqs(scene.node.endpoint, region=region)

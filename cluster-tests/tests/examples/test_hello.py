@@ -10,6 +10,7 @@ from squorum_tests.sqs.queue import Queue
 pytestmark = pytest.mark.timeout(900)
 
 
+@pytest.mark.long("the short form runs this example without faults")
 def test_each_message_is_deleted_or_still_there(cluster, tmp_path):
     sent, deleted = set(), set()
     with kills_in_turn(cluster) as kills:

@@ -94,6 +94,7 @@ def test_a_damaged_node_and_an_outdated_one_elect_no_leader(start_cluster):
         assert (damaged.status()["this_node"] != former) == rebuilds
 
 
+@pytest.mark.long("the short form rebuilds a node whose log has a flipped bit, or is outdated")
 def test_a_follower_whose_log_was_truncated_rebuilds_itself(start_cluster):
     cluster = start_cluster(3, lambda node: node.expected_errors.append(DATA_LOSS), shards=1)
     url = queue_on(cluster.nodes[0], "kept").url

@@ -5,6 +5,7 @@ import pytest
 from squorum_tests.nodes.large_cluster import LargeCluster
 from squorum_tests.nodes.leaders import wait_for_leaders
 from squorum_tests.sqs.placed import create_queue, through
+from squorum_tests.variants import long_variant
 from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(600)
@@ -26,7 +27,17 @@ def has_too_few_members(cluster: LargeCluster) -> bool:
     return any(it["code"] == "too-few-members" for it in cluster.nodes[0].status()["findings"])
 
 
-@pytest.mark.parametrize(("seeds", "factor"), [(1, 3), (2, 3), (3, 3), (4, 5), (5, 5), (6, 3)])
+@pytest.mark.parametrize(
+    ("seeds", "factor"),
+    [
+        long_variant(1, 3),
+        (2, 3),
+        long_variant(3, 3),
+        (4, 5),
+        long_variant(5, 5),
+        long_variant(6, 3),
+    ],
+)
 def test_the_seeds_determine_the_factor_and_the_partitions(start, seeds, factor):
     cluster = start(seeds)
     assert cluster.nodes[0].status()["placement"]["replication_factor"] == factor

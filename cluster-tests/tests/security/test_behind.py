@@ -15,6 +15,7 @@ from squorum_tests.sqs.identities import new_user, set_policy
 from squorum_tests.sqs.policies import allow, deny, document
 from squorum_tests.sqs.queue import Queue, code_of, create_queue
 from squorum_tests.sqs.signatures import Request
+from squorum_tests.variants import long_variant
 from squorum_tests.waiting import wait_for
 
 # The promise: a node judges by nothing that is older.
@@ -35,7 +36,7 @@ def lists(cluster: Cluster, index: int, key: AccessKey) -> str | None:
     return code_of(sqs.list_queues)
 
 
-@pytest.mark.parametrize("change", ["key", "policy"])
+@pytest.mark.parametrize("change", ["key", long_variant("policy")])
 def test_a_node_that_is_behind_lets_nobody_in(closed_cluster, change):
     cluster = closed_cluster
     cluster.wait_until_well()
