@@ -12,6 +12,7 @@ import uuid
 import pytest
 
 from squorum_tests.backup.repository import Directory
+from squorum_tests.faults.fake_kms import FakeKms
 from squorum_tests.machines import network
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import (
@@ -23,6 +24,7 @@ from squorum_tests.nodes.cluster import (
 )
 from squorum_tests.nodes.large_cluster import LargeCluster
 from squorum_tests.nodes.node import Node, binary
+from squorum_tests.programs.web_endpoint import WebEndpoint
 from squorum_tests.sqs import access_keys, client, encryption
 from squorum_tests.sqs.queue import create_queue
 from squorum_tests.sqs.topic import Topic, sns_at
@@ -164,6 +166,14 @@ def make_cluster(request, tmp_path):
 
 
 @pytest.fixture
+def make_local_cluster(make_node):
+    """Creates three nodes on the loopback interface without starting them."""
+    return lambda *arguments: Cluster(
+        [make_node(arguments=(*peers, *arguments)) for peers in peers_on_loopback(3)]
+    )
+
+
+@pytest.fixture
 def make_large_cluster(request, tmp_path):
     """Creates a `LargeCluster` without starting it. With `machines`, the nodes run in that many
     network namespaces instead of on the loopback interface."""
@@ -207,6 +217,18 @@ def serve(make_node):
 @pytest.fixture
 def own_node(serve):
     return serve()
+
+
+@pytest.fixture(scope="module")
+def web():
+    with WebEndpoint() as endpoint:
+        yield endpoint
+
+
+@pytest.fixture
+def kms():
+    with FakeKms() as fake:
+        yield fake
 
 
 @pytest.fixture

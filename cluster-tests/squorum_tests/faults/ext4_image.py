@@ -6,6 +6,7 @@ kept, what was not is lost, every later write fails. Unmounting and mounting aga
 
 import fcntl
 import os
+import re
 import shutil
 import struct
 
@@ -15,6 +16,11 @@ from squorum_tests.waiting import wait_for
 # _IOR('X', 125, __u32), and the flag that leaves the journal unflushed.
 EXT4_IOC_SHUTDOWN = 0x8004587D
 EXT4_GOING_FLAGS_NOLOGFLUSH = 2
+# A dead disk is an error, and saying so is right. What the log refuses after the first failure, in
+# the moment before the process ends, is reported as a log that is closed.
+DEAD_DISK = re.compile(
+    r"input/output error|os error 5|I/O error|EIO|the log is closed", re.IGNORECASE
+)
 
 
 def why_not_available() -> str | None:

@@ -22,8 +22,6 @@ DIRECTORY = ROOT / "cluster-tests/released"
 INSTALLER = ROOT / "scripts/install-released"
 # The lowest feature level at which a node serves. Data at a lower level is converted.
 REQUIRED_LEVEL = 17
-# The feature level that introduced each feature.
-AUTHENTICATION_LEVEL = 3
 NEW_IDS_ON_MOVE_LEVEL = 5
 CLUSTER_KEYS_LEVEL = 6
 

@@ -7,9 +7,13 @@ from squorum_tests.sqs.queue import Queue
 from squorum_tests.waiting import wait_for
 
 
-def send_dead_letters(source: Queue, dead: Queue) -> None:
-    """Makes `source` dead-letter a message after one receive."""
-    source.set(RedrivePolicy=json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1}))
+def redrive_policy(dead: Queue, receives: int | str = 1) -> str:
+    return json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": receives})
+
+
+def send_dead_letters(source: Queue, dead: Queue, receives: int = 1) -> None:
+    """Makes `source` dead-letter a message after this many receives."""
+    source.set(RedrivePolicy=redrive_policy(dead, receives))
 
 
 def dead_letter(source: Queue, dead: Queue) -> tuple[dict, dict]:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import Burial, wait_until_empty
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, create_queue
 from squorum_tests.waiting import wait_for
 
 PAIRS_TRIED_MAX = 20
@@ -34,10 +34,7 @@ def make(sqs, name: str, dead: str | None = None, receives_max: int = 1, **attri
     """A queue of the kind that its name says, whose dead letters go to `dead`, if there is one."""
     if dead is not None:
         attributes["RedrivePolicy"] = policy(dead, receives_max)
-    if name.endswith(".fifo"):
-        attributes["FifoQueue"] = "true"
-    created = sqs.create_queue(QueueName=name, Attributes=attributes)
-    return Queue(sqs, created["QueueUrl"])
+    return create_queue(sqs, name, **attributes)
 
 
 def make_apart(cluster: Cluster, sqs, suffix: str, receives_max: int, **attributes) -> Pair:

@@ -8,20 +8,12 @@ import pytest
 
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import create_queue, refused
-from squorum_tests.sqs.redrive import ended_task
+from squorum_tests.sqs.redrive import ended_task, redrive_policy
 from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.core
 
 KIND = {"kind": {"DataType": "String", "StringValue": "poison"}}
-
-
-def arn(made) -> str:
-    return made.attributes("QueueArn")["QueueArn"]
-
-
-def policy(dead, receives: int | str = 1) -> str:
-    return json.dumps({"deadLetterTargetArn": arn(dead), "maxReceiveCount": receives})
 
 
 def until_moved(source, dead, wait=5):
@@ -36,7 +28,7 @@ def until_moved(source, dead, wait=5):
 def test_moved_when_received_once_too_often(queue):
     """`maxReceiveCount` receives are answered; the next one moves instead."""
     dead = queue()
-    source = queue(RedrivePolicy=policy(dead, 2), VisibilityTimeout=0)
+    source = queue(RedrivePolicy=redrive_policy(dead, 2), VisibilityTimeout=0)
     sent = source.send("a", group="tenant", MessageAttributes=KIND)
     first, second = source.receive_one(), source.receive_one()
     assert first["Body"] == second["Body"] == "a"
@@ -49,13 +41,15 @@ def test_moved_when_received_once_too_often(queue):
     assert attributes["MessageGroupId"] == "tenant"
     for name in ("SentTimestamp", "ApproximateFirstReceiveTimestamp"):
         assert attributes[name] == first["Attributes"][name]
-    assert attributes["DeadLetterQueueSourceArn"] == arn(source)
+    assert attributes["DeadLetterQueueSourceArn"] == source.arn
 
 
 @pytest.mark.fact("dead-letter.age")
 def test_fifo_dead_letters_show_their_original_time_of_sending(fifo):
     dead = fifo()
-    source = fifo(RedrivePolicy=policy(dead), VisibilityTimeout=0, ContentBasedDeduplication="true")
+    source = fifo(
+        RedrivePolicy=redrive_policy(dead), VisibilityTimeout=0, ContentBasedDeduplication="true"
+    )
     source.send("a", group="g")
     first = source.receive_one()["Attributes"]
     time.sleep(0.3)
@@ -68,7 +62,9 @@ def test_fifo_dead_letters_show_their_original_time_of_sending(fifo):
 def test_fifo_goes_to_fifo(fifo):
     """The group goes on without the message that left."""
     dead = fifo()
-    source = fifo(RedrivePolicy=policy(dead), VisibilityTimeout=0, ContentBasedDeduplication="true")
+    source = fifo(
+        RedrivePolicy=redrive_policy(dead), VisibilityTimeout=0, ContentBasedDeduplication="true"
+    )
     for body in "ab":
         source.send(body, group="g")
     assert source.bodies(maximum=1) == ["a"]
@@ -77,7 +73,7 @@ def test_fifo_goes_to_fifo(fifo):
     assert moved["Body"] == "a"
     assert moved["Attributes"]["MessageGroupId"] == "g"
     assert moved["Attributes"]["MessageDeduplicationId"] == moved["MessageId"]
-    assert moved["Attributes"]["DeadLetterQueueSourceArn"] == arn(source)
+    assert moved["Attributes"]["DeadLetterQueueSourceArn"] == source.arn
 
 
 @pytest.mark.fact("fifo.dead-letter-frees-group")
@@ -85,7 +81,7 @@ def test_deduplication_does_not_swallow_dead_letters(fifo):
     """A message of the same id was sent to the dead-letter queue before: both are there."""
     dead = fifo()
     dead.send("sent", group="g", id="same")
-    source = fifo(RedrivePolicy=policy(dead), VisibilityTimeout=0)
+    source = fifo(RedrivePolicy=redrive_policy(dead), VisibilityTimeout=0)
     message_id = source.send("moved", group="g", id="same")["MessageId"]
     source.receive_one()
     assert source.receive() == []
@@ -101,9 +97,9 @@ def test_deduplication_does_not_swallow_dead_letters(fifo):
 def test_policies_are_echoed_and_removed(queue):
     """A redrive policy is written anew, the count a number however it was set."""
     dead = queue(RedriveAllowPolicy='{"redrivePermission": "allowAll"}')
-    shown = policy(dead, 3).replace(" ", "")
+    shown = redrive_policy(dead, 3).replace(" ", "")
     for count in (3, "3"):
-        source = queue(RedrivePolicy=policy(dead, count))
+        source = queue(RedrivePolicy=redrive_policy(dead, count))
         assert source.attributes("RedrivePolicy") == {"RedrivePolicy": shown}
         source.set(RedrivePolicy="")
         assert source.attributes("RedrivePolicy") == {}
@@ -118,19 +114,22 @@ def test_create_compares_what_policies_say(queue, sqs):
     """Not how they are written: a number or a text, and any spaces."""
     dead = queue()
     made = queue(
-        RedrivePolicy=policy(dead, 3), RedriveAllowPolicy='{"redrivePermission":"denyAll"}'
+        RedrivePolicy=redrive_policy(dead, 3), RedriveAllowPolicy='{"redrivePermission":"denyAll"}'
     )
 
     def create(**attributes):
         return sqs.create_queue(QueueName=made.name, Attributes=attributes)["QueueUrl"]
 
-    target = arn(dead)
-    for text in (policy(dead, "3"), f'{{ "maxReceiveCount":3,"deadLetterTargetArn":"{target}"}}'):
+    target = dead.arn
+    for text in (
+        redrive_policy(dead, "3"),
+        f'{{ "maxReceiveCount":3,"deadLetterTargetArn":"{target}"}}',
+    ):
         assert create(RedrivePolicy=text) == made.url
     assert create(RedriveAllowPolicy='{ "redrivePermission" : "denyAll" }') == made.url
     for name, text in (
-        ("RedrivePolicy", policy(dead, 4)),
-        ("RedrivePolicy", policy(queue(), 3)),
+        ("RedrivePolicy", redrive_policy(dead, 4)),
+        ("RedrivePolicy", redrive_policy(queue(), 3)),
         ("RedrivePolicy", ""),
         ("RedriveAllowPolicy", '{"redrivePermission":"allowAll"}'),
     ):
@@ -144,21 +143,21 @@ def test_create_compares_what_policies_say(queue, sqs):
 def test_a_queue_says_who_may_use_it(queue):
     """Asked when a source sets its policy."""
     source, other = queue(), queue()
-    allow = {"redrivePermission": "byQueue", "sourceQueueArns": [arn(source)]}
+    allow = {"redrivePermission": "byQueue", "sourceQueueArns": [source.arn]}
     dead = queue(RedriveAllowPolicy=json.dumps(allow))
-    source.set(RedrivePolicy=policy(dead))
+    source.set(RedrivePolicy=redrive_policy(dead))
     with refused("InvalidParameterValue", "…attribute prevents you from…"):
-        other.set(RedrivePolicy=policy(dead))
+        other.set(RedrivePolicy=redrive_policy(dead))
     dead.set(RedriveAllowPolicy='{"redrivePermission":"denyAll"}')
     with refused("InvalidParameterValue", "…attribute prevents you from…"):
-        queue(RedrivePolicy=policy(dead))
+        queue(RedrivePolicy=redrive_policy(dead))
 
 
 @pytest.mark.fact("dead-letter.sources", "json.lower-case-names", "limit.lists")
 def test_sources_are_listed(queue, sqs):
     """In pages."""
     dead = queue()
-    sources = sorted(queue(RedrivePolicy=policy(dead)).url for _ in range(3))
+    sources = sorted(queue(RedrivePolicy=redrive_policy(dead)).url for _ in range(3))
     listed = sqs.list_dead_letter_source_queues(QueueUrl=dead.url)
     assert sorted(listed["queueUrls"]) == sources
     pages = sqs.get_paginator("list_dead_letter_source_queues")
@@ -173,7 +172,7 @@ def test_sources_are_listed(queue, sqs):
 def test_messages_stay_when_the_dead_letter_queue_is_gone(queue, sqs):
     """What AWS keeps, stays: it is delivered on."""
     dead = queue()
-    source = queue(RedrivePolicy=policy(dead), VisibilityTimeout=0)
+    source = queue(RedrivePolicy=redrive_policy(dead), VisibilityTimeout=0)
     source.send("a")
     source.receive_one()
     sqs.delete_queue(QueueUrl=dead.url)
@@ -184,7 +183,7 @@ def test_messages_stay_when_the_dead_letter_queue_is_gone(queue, sqs):
 def dead_one(queue):
     """A dead-letter queue with one message, and the message's source."""
     dead = queue()
-    source = queue(RedrivePolicy=policy(dead), VisibilityTimeout=0)
+    source = queue(RedrivePolicy=redrive_policy(dead), VisibilityTimeout=0)
     source.send("a")
     source.receive_one()
     assert source.receive() == []
@@ -196,9 +195,9 @@ def dead_one(queue):
 def test_messages_go_back_to_where_they_came_from(dead_one, sqs):
     """As new ones: the count begins anew."""
     dead, source = dead_one
-    handle = sqs.start_message_move_task(SourceArn=arn(dead))["TaskHandle"]
-    assert json.loads(base64.b64decode(handle))["sourceArn"] == arn(dead)
-    task = ended_task(sqs, arn(dead))
+    handle = sqs.start_message_move_task(SourceArn=dead.arn)["TaskHandle"]
+    assert json.loads(base64.b64decode(handle))["sourceArn"] == dead.arn
+    task = ended_task(sqs, dead.arn)
     assert task["Status"] == "COMPLETED"
     assert task["ApproximateNumberOfMessagesMoved"] == 1
     assert task["ApproximateNumberOfMessagesToMove"] == 1
@@ -215,9 +214,9 @@ def test_messages_go_back_to_where_they_came_from(dead_one, sqs):
 def test_messages_go_to_a_destination(dead_one, queue, sqs):
     dead, source = dead_one
     other = queue()
-    more = {"DestinationArn": arn(other), "MaxNumberOfMessagesPerSecond": 100}
-    sqs.start_message_move_task(SourceArn=arn(dead), **more)
-    task = ended_task(sqs, arn(dead))
+    more = {"DestinationArn": other.arn, "MaxNumberOfMessagesPerSecond": 100}
+    sqs.start_message_move_task(SourceArn=dead.arn, **more)
+    task = ended_task(sqs, dead.arn)
     assert {name: task[name] for name in more} == more
     assert other.receive_one()["Body"] == "a"
     assert source.receive() == []
@@ -227,17 +226,17 @@ def test_messages_go_to_a_destination(dead_one, queue, sqs):
 def test_one_task_at_a_time(queue, sqs):
     """Cancelled, it is not listed with a handle any more."""
     dead = queue()
-    queue(RedrivePolicy=policy(dead))
+    queue(RedrivePolicy=redrive_policy(dead))
     for number in range(20):
         dead.send(str(number))
-    rate = {"MaxNumberOfMessagesPerSecond": 1, "DestinationArn": arn(queue())}
-    handle = sqs.start_message_move_task(SourceArn=arn(dead), **rate)["TaskHandle"]
+    rate = {"MaxNumberOfMessagesPerSecond": 1, "DestinationArn": queue().arn}
+    handle = sqs.start_message_move_task(SourceArn=dead.arn, **rate)["TaskHandle"]
     with refused("InvalidParameterValue", "There is already a task running. …"):
-        sqs.start_message_move_task(SourceArn=arn(dead))
-    (running,) = sqs.list_message_move_tasks(SourceArn=arn(dead))["Results"]
+        sqs.start_message_move_task(SourceArn=dead.arn)
+    (running,) = sqs.list_message_move_tasks(SourceArn=dead.arn)["Results"]
     assert (running["TaskHandle"], running["Status"]) == (handle, "RUNNING")
     sqs.cancel_message_move_task(TaskHandle=handle)
-    task = ended_task(sqs, arn(dead))
+    task = ended_task(sqs, dead.arn)
     assert task["Status"] == "CANCELLED"
     with refused("InvalidParameterValue", "Only active tasks can be cancelled."):
         sqs.cancel_message_move_task(TaskHandle=handle)
@@ -247,13 +246,13 @@ def test_one_task_at_a_time(queue, sqs):
 def test_a_task_fails_when_its_destination_goes_away(queue, sqs):
     """What was moved before stays moved, and the rest stays."""
     dead, destination = queue(), queue()
-    queue(RedrivePolicy=policy(dead))
+    queue(RedrivePolicy=redrive_policy(dead))
     for number in range(10):
         dead.send(str(number))
-    rate = {"MaxNumberOfMessagesPerSecond": 1, "DestinationArn": arn(destination)}
-    sqs.start_message_move_task(SourceArn=arn(dead), **rate)
+    rate = {"MaxNumberOfMessagesPerSecond": 1, "DestinationArn": destination.arn}
+    sqs.start_message_move_task(SourceArn=dead.arn, **rate)
     destination.delete_queue()
-    task = ended_task(sqs, arn(dead))
+    task = ended_task(sqs, dead.arn)
     assert task["Status"] == "FAILED"
     assert task["FailureReason"] == "AWS.SimpleQueueService.NonExistentQueue"
     assert task["ApproximateNumberOfMessagesToMove"] == 10
@@ -264,15 +263,15 @@ def test_a_task_fails_when_its_destination_goes_away(queue, sqs):
 def test_each_goes_back_to_its_own_source(queue, sqs):
     """One dead-letter queue, two sources."""
     dead = queue()
-    sources = [queue(RedrivePolicy=policy(dead), VisibilityTimeout=0) for _ in range(2)]
+    sources = [queue(RedrivePolicy=redrive_policy(dead), VisibilityTimeout=0) for _ in range(2)]
     for source in sources:
         for body in ("a", "b"):
             source.send(f"{source.name} {body}")
         while source.receive():
             pass
     wait_for(lambda: dead.counters()[0] >= 4)
-    sqs.start_message_move_task(SourceArn=arn(dead))
-    assert ended_task(sqs, arn(dead))["ApproximateNumberOfMessagesMoved"] == 4
+    sqs.start_message_move_task(SourceArn=dead.arn)
+    assert ended_task(sqs, dead.arn)["ApproximateNumberOfMessagesMoved"] == 4
     for source in sources:
         found = source.bodies(maximum=1, wait=5, VisibilityTimeout=600)
         found += source.bodies(maximum=1, wait=5, VisibilityTimeout=600)
@@ -287,7 +286,7 @@ def test_a_source_made_again_takes_its_messages_back(serve, protocol, fifo):
     sqs = client.sqs(node.endpoint, protocol=protocol)
     ending = ".fifo" if fifo else ""
     dead = create_queue(sqs, f"dead{ending}")
-    attributes = {"RedrivePolicy": policy(dead), "VisibilityTimeout": "0"}
+    attributes = {"RedrivePolicy": redrive_policy(dead), "VisibilityTimeout": "0"}
     source = create_queue(sqs, f"source{ending}", **attributes)
     source.send("a", **({"group": "g", "id": "1"} if fifo else {}))
     source.receive_one()
@@ -295,8 +294,8 @@ def test_a_source_made_again_takes_its_messages_back(serve, protocol, fifo):
     wait_for(lambda: dead.counters()[0] >= 1)
     source.delete_queue()
     again = create_queue(sqs, f"source{ending}", **attributes)
-    sqs.start_message_move_task(SourceArn=arn(dead))
-    task = ended_task(sqs, arn(dead))
+    sqs.start_message_move_task(SourceArn=dead.arn)
+    task = ended_task(sqs, dead.arn)
     assert task["Status"] == "COMPLETED", task
     assert task["ApproximateNumberOfMessagesMoved"] == 1
     assert again.receive_one(wait=5)["Body"] == "a"

@@ -5,7 +5,6 @@ import uuid
 
 import pytest
 
-from squorum_tests.nodes.cluster import on_loopback
 from squorum_tests.nodes.leaders import wait_for_leader
 from squorum_tests.nodes.released import newest_below
 from squorum_tests.sqs.bulk import send_all
@@ -57,26 +56,22 @@ def test_a_search_counts_each_message_once(node, queue):
 
 @pytest.mark.released_binary
 @pytest.mark.long("upgrades one node of a cluster")
-def test_a_leader_that_cannot_search_gives_the_same_results(tmp_path):
-    cluster = on_loopback(tmp_path)
-    try:
-        for member in cluster.nodes:
-            member.program = newest_below(SEARCH_LEVEL).binary()
-        cluster.start()
-        jobs = queue_on(cluster.nodes[0], "jobs.fifo", FifoQueue="true")
-        wanted = jobs.send(json.dumps({"city": "Köln"}), group="g", id="1")["MessageId"]
-        jobs.send("other", group="g", id="2")
-        upgraded = cluster.others(wait_for_leader(cluster, jobs.name))[0]
-        cluster.kill(upgraded)
-        cluster.nodes[upgraded].program = None
-        cluster.start_node(upgraded)
-        assert wait_for_leader(cluster, jobs.name) != upgraded
-        browser = Browser(cluster.nodes[upgraded], jobs)
-        for condition in ({"search": "KÖLN"}, {"search": wanted[:8]}, {"id": wanted[:8]}):
-            assert [it["MessageId"] for it in browser.messages(**condition)] == [wanted]
-    finally:
-        for member in cluster.nodes:
-            member.remove()
+def test_a_leader_that_cannot_search_gives_the_same_results(make_local_cluster):
+    cluster = make_local_cluster()
+    for member in cluster.nodes:
+        member.program = newest_below(SEARCH_LEVEL).binary()
+    cluster.start()
+    jobs = queue_on(cluster.nodes[0], "jobs.fifo", FifoQueue="true")
+    wanted = jobs.send(json.dumps({"city": "Köln"}), group="g", id="1")["MessageId"]
+    jobs.send("other", group="g", id="2")
+    upgraded = cluster.others(wait_for_leader(cluster, jobs.name))[0]
+    cluster.kill(upgraded)
+    cluster.nodes[upgraded].program = None
+    cluster.start_node(upgraded)
+    assert wait_for_leader(cluster, jobs.name) != upgraded
+    browser = Browser(cluster.nodes[upgraded], jobs)
+    for condition in ({"search": "KÖLN"}, {"search": wanted[:8]}, {"id": wanted[:8]}):
+        assert [it["MessageId"] for it in browser.messages(**condition)] == [wanted]
 
 
 def test_a_notification_is_searched_as_consumers_see_it(node, queue, topic):

@@ -153,7 +153,6 @@ def test_a_fifo_queues_order_is_that_of_its_groups(fifo, found):
     assert [m["Body"] for m in again] == sorted(m["Body"] for m in again)
 
 
-@pytest.mark.timeout(300)
 def test_pages_over_all_partitions_show_each_message_once(make_cluster):
     cluster = make_cluster()
     cluster.start()

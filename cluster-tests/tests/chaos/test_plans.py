@@ -31,10 +31,8 @@ def test_a_fault_that_does_nothing_is_inconclusive(tmp_path, own_node):
     )
 
 
-def test_a_real_fault_passes_with_authentication(tmp_path, make_node):
-    node = make_node(arguments=("--name", "only"))
-    node.found_closed()
-    node.start()
+def test_a_real_fault_passes_with_authentication(tmp_path, serve):
+    node = serve("--name", "only", closed=True)
     inject = f'test "$CHAOS_LEADER" = only && kill -STOP {node.pid}'
     fault = {"name": "freeze", "inject": inject, "heal": f"kill -CONT {node.pid}"}
     fault.update(majority=False, duration="4s")

@@ -4,11 +4,10 @@ import os
 
 import pytest
 
+from squorum_tests import needs
 from squorum_tests.faults import ext4_image
 
-pytestmark = pytest.mark.skipif(
-    ext4_image.why_not_available() is not None, reason=str(ext4_image.why_not_available())
-)
+pytestmark = needs.EXT4
 
 
 def write(path, data: bytes, sync: bool) -> None:

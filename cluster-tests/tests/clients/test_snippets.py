@@ -17,6 +17,7 @@ from pathlib import Path
 
 import pytest
 
+from squorum_tests import needs
 from squorum_tests.machines import network
 from squorum_tests.nodes.node import binary
 from squorum_tests.programs import clients
@@ -24,9 +25,7 @@ from squorum_tests.programs.documents import blocks, fenced, shown
 from squorum_tests.repository import ROOT
 from squorum_tests.waiting import wait_for
 
-pytestmark = pytest.mark.skipif(
-    network.why_not_available() is not None, reason=str(network.why_not_available())
-)
+pytestmark = needs.NAMESPACES
 
 FILE = re.compile(r"\sas\s+`([\w./-]+)`:\n\n```\w+\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 SECONDS_MAX = 240.0

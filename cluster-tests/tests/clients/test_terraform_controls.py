@@ -1,24 +1,14 @@
 """Terraform's AWS provider sets delivery controls, and leaves an operator's pause alone if told to."""
 
-import os
-import shutil
-import subprocess
-
 import pytest
 
-from squorum_tests.programs import clients
 from squorum_tests.sqs import client
 from squorum_tests.sqs.controls import controls_of, set_controls
 from squorum_tests.sqs.queue import Queue
 
-PLUGINS = os.environ.get("SQUORUM_TERRAFORM_PLUGINS", "")
 pytestmark = [
     pytest.mark.timeout(900),
     pytest.mark.long("the provider waits half a minute for a new queue"),
-    pytest.mark.skipif(
-        not (PLUGINS and shutil.which("terraform")),
-        reason="needs terraform and SQUORUM_TERRAFORM_PLUGINS",
-    ),
 ]
 NO_CHANGES, CHANGES = 0, 2
 CONFIGURATION = """
@@ -60,26 +50,9 @@ resource "aws_sqs_queue" "jobs" {
 """
 
 
-def test_the_second_plan_is_empty(node, unique, tmp_path):
+def test_the_second_plan_is_empty(node, unique, init_terraform):
     name = unique()
-    (tmp_path / "main.tf").write_text(CONFIGURATION)
-    environment = clients.environment(
-        node.endpoint,
-        AWS_EC2_METADATA_DISABLED="true",
-        CHECKPOINT_DISABLE="1",
-        TF_CLI_CONFIG_FILE=os.devnull,
-        TF_VAR_endpoint=node.endpoint,
-        TF_VAR_name=name,
-    )
-
-    def terraform(*arguments: str, expected: int = 0) -> None:
-        command = ["terraform", *arguments, "-no-color", "-input=false"]
-        done = subprocess.run(
-            command, cwd=tmp_path, env=environment, capture_output=True, text=True, timeout=600
-        )
-        assert done.returncode == expected, f"{arguments}: {done.stdout}{done.stderr}"
-
-    terraform("init", f"-plugin-dir={PLUGINS}")
+    terraform = init_terraform(CONFIGURATION, name=name)
     terraform("apply", "-auto-approve")
     terraform("plan", "-detailed-exitcode", expected=NO_CHANGES)
     sqs = client.sqs(node.endpoint)

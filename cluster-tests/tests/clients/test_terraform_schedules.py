@@ -1,22 +1,12 @@
 """Terraform's AWS provider creates, updates and destroys a schedule group and its schedules."""
 
-import os
-import shutil
-import subprocess
-
 import pytest
 
-from squorum_tests.programs import clients
 from squorum_tests.sqs.schedule import fails, scheduler_at, sending_role, take_one
 
-PLUGINS = os.environ.get("SQUORUM_TERRAFORM_PLUGINS", "")
 pytestmark = [
     pytest.mark.timeout(900),
     pytest.mark.long("the provider needs several seconds for each command"),
-    pytest.mark.skipif(
-        not (PLUGINS and shutil.which("terraform")),
-        reason="needs terraform and SQUORUM_TERRAFORM_PLUGINS",
-    ),
 ]
 NO_CHANGES, CHANGES = 0, 2
 CONFIGURATION = """
@@ -103,30 +93,16 @@ resource "aws_scheduler_schedule" "minimal" {
 """
 
 
-def test_the_second_plan_is_empty(node, queue, fifo, unique, tmp_path):
+def test_the_second_plan_is_empty(node, queue, fifo, unique, init_terraform):
     name, jobs, scheduler = unique(), queue(), scheduler_at(node.endpoint)
-    (tmp_path / "main.tf").write_text(CONFIGURATION)
-    environment = clients.environment(
-        node.endpoint,
-        AWS_EC2_METADATA_DISABLED="true",
-        CHECKPOINT_DISABLE="1",
-        TF_CLI_CONFIG_FILE=os.devnull,
-        TF_VAR_endpoint=node.endpoint,
-        TF_VAR_name=name,
-        TF_VAR_role=sending_role(node.endpoint, name),
-        TF_VAR_standard=jobs.arn,
-        TF_VAR_fifo=fifo().arn,
-        TF_VAR_dead=queue().arn,
+    terraform = init_terraform(
+        CONFIGURATION,
+        name=name,
+        role=sending_role(node.endpoint, name),
+        standard=jobs.arn,
+        fifo=fifo().arn,
+        dead=queue().arn,
     )
-
-    def terraform(*arguments: str, expected: int = 0) -> None:
-        command = ["terraform", *arguments, "-no-color", "-input=false"]
-        done = subprocess.run(
-            command, cwd=tmp_path, env=environment, capture_output=True, text=True, timeout=600
-        )
-        assert done.returncode == expected, f"{arguments}: {done.stdout}{done.stderr}"
-
-    terraform("init", f"-plugin-dir={PLUGINS}")
     terraform("apply", "-auto-approve")
     assert take_one(jobs)["Body"] == "{}"
     terraform("plan", "-detailed-exitcode", expected=NO_CHANGES)

@@ -1,17 +1,10 @@
-"""A cluster for one test, and a web server and a cluster that the tests of one module share."""
+"""A cluster for one test, and a cluster that the tests of one module share."""
 
 from dataclasses import replace
 
 import pytest
 
 from squorum_tests.nodes.cluster import on_loopback, started
-from squorum_tests.programs.web_endpoint import WebEndpoint
-
-
-@pytest.fixture(scope="module")
-def web():
-    with WebEndpoint() as endpoint:
-        yield endpoint
 
 
 @pytest.fixture

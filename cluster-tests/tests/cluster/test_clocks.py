@@ -14,10 +14,9 @@ from squorum_tests.nodes.replicas import wait_until_equal
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import in_parallel
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, create_queue
 from squorum_tests.sqs.topic import typed
 from squorum_tests.waiting import wait_for
-from squorum_tests.workloads.dead_letters import make
 from squorum_tests.workloads.promptness import assert_prompt, best_of_three
 
 pytestmark = pytest.mark.timeout(600)
@@ -185,8 +184,7 @@ def stepped(clock: WallClock, steps: tuple[float, ...]):
 
 def queue_at(cluster, index: int, name: str, **attributes) -> Queue:
     """A queue as asked for through one node."""
-    texts = {name: str(value) for name, value in attributes.items()}
-    return make(client.sqs_of_users(cluster.endpoints[index]), name, **texts)
+    return create_queue(client.sqs_of_users(cluster.endpoints[index]), name, **attributes)
 
 
 @best_of_three

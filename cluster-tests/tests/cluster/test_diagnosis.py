@@ -9,6 +9,7 @@ import pytest
 from squorum_tests.nodes.cluster import output_of
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs.mapping import Mapping, lambda_at
+from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.sqs.topic import Topic, queue_at, sns_at
 from squorum_tests.sqs.web_subscriber import function_arn, subscribe
 from squorum_tests.waiting import wait_for
@@ -91,7 +92,7 @@ def test_a_blocked_group_is_named(node, shared_nodes):
 
 def test_a_redrive_policy_without_effect_is_reported(node, shared_nodes):
     source, dead = queue_at(node.endpoint, "source"), queue_at(node.endpoint, "target")
-    source.set(RedrivePolicy=json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 3}))
+    send_dead_letters(source, dead, 3)
     assert not problems(node, source.arn)
     began = time.time()
     dead.set(RedriveAllowPolicy=json.dumps({"redrivePermission": "denyAll"}))
@@ -117,7 +118,7 @@ def test_a_loop_of_dead_letter_queues_is_reported(node, shared_nodes):
     assert (found["kind"], found["severity"]) == ("dead-letter-loop", "critical")
     assert "its own dead-letter queue" in found["cause"]
     assert not problems(node, second.arn)
-    first.set(RedrivePolicy=json.dumps({"deadLetterTargetArn": second.arn, "maxReceiveCount": 3}))
+    send_dead_letters(first, second, 3)
     found = diagnosed(shared_nodes, second.arn, "dead-letter-loop", began)
     assert "first leads back to this queue" in found["cause"]
     first.set(RedrivePolicy="")

@@ -9,6 +9,7 @@ from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.sqs.topic import Topic, queue_at, sns_at
 from squorum_tests.sqs.web_subscriber import (
     WebSubscriber,
@@ -32,8 +33,7 @@ def shared_nodes(healthy_cluster):
     queue, dead = (
         queue_at(healthy_cluster.nodes[0].endpoint, name) for name in ("jobs", "deleted")
     )
-    policy = json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1})
-    queue.set(RedrivePolicy=policy)
+    send_dead_letters(queue, dead)
     dead.delete_queue()
     return healthy_cluster.nodes
 
@@ -123,12 +123,10 @@ def test_the_drops_of_a_missing_queue_add_up_over_the_nodes(node, shared_nodes, 
     assert "the queue does not exist" in reported(shared_nodes, subscription, 3)
 
 
-def test_a_queue_that_denies_the_topic(make_node, web):
+def test_a_queue_that_denies_the_topic(serve, web):
     """A subscribed queue's copy is dropped, but a missing function's notification waits."""
     invoked = web.route("/functions/gone/invocations", lambda _request: Response(404))
-    node = make_node(arguments=("--function", f"gone={invoked.url}"))
-    node.found_closed()
-    node.start()
+    node = serve("--function", f"gone={invoked.url}", closed=True)
     topic = Topic(client.of_service("sns", node.endpoint, ROOT), "orders")
     sqs = client.of_service("sqs", node.endpoint, ROOT)
     queue = Queue(sqs, sqs.create_queue(QueueName="closed")["QueueUrl"])

@@ -14,7 +14,7 @@ from squorum_tests.faults.small_disk import TAKEN_AGAIN_SECONDS_MAX
 from squorum_tests.size import LONG, size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import body_of, drain, send_all, tag_of
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, create_queue
 from squorum_tests.variants import long_variant
 from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.taking import take
@@ -42,8 +42,7 @@ def mount(tmp_path):
 
 
 def queue_at(endpoint, name, **attributes):
-    sqs = client.impatient_sqs(endpoint)
-    return Queue(sqs, sqs.create_queue(QueueName=name, Attributes=attributes)["QueueUrl"])
+    return create_queue(client.impatient_sqs(endpoint), name, **attributes)
 
 
 def ballast_bytes(node):

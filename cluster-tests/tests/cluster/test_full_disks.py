@@ -4,7 +4,7 @@ import contextlib
 
 import pytest
 
-from squorum_tests.faults import ext4_image
+from squorum_tests import needs
 from squorum_tests.faults.ext4_image import Ext4Image
 from squorum_tests.faults.small_disk import fill_and_drain
 from squorum_tests.size import size
@@ -15,12 +15,7 @@ from squorum_tests.variants import long_variant
 ROUNDS = size(1, 20)
 SMALL_BYTES, LARGE_BYTES = 160 << 20, 8 << 30
 
-pytestmark = [
-    pytest.mark.timeout(1800),
-    pytest.mark.skipif(
-        ext4_image.why_not_available() is not None, reason=str(ext4_image.why_not_available())
-    ),
-]
+pytestmark = [pytest.mark.timeout(1800), needs.EXT4]
 
 
 @pytest.fixture

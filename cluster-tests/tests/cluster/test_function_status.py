@@ -209,9 +209,8 @@ def test_undeliverable_notifications_count_for_their_topic(node, shared_nodes, w
     topic.delete()
 
 
-def test_the_security_check_lists_what_invokes_functions(make_node, web):
-    node = make_node(arguments=("--function", f"f={web.url}/f"))
-    node.start()
+def test_the_security_check_lists_what_invokes_functions(serve, web):
+    node = serve("--function", f"f={web.url}/f")
     check = ("secure", "--check", "--data-dir", str(node.data_dir))
     assert "invoking functions" not in run(node, *check)
     queue, topic = queue_at(node.endpoint, "jobs"), Topic(sns_at(node.endpoint), "events")

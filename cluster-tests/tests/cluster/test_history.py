@@ -1,17 +1,12 @@
 """The routes that feed the console's lists and charts."""
 
-import json
-import urllib.parse
-
 from squorum_tests.sqs import client
+from squorum_tests.sqs.controls import get
+from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.sqs.topic import queue_at
 from squorum_tests.waiting import wait_for
 
 JOBS = f"/queues/{client.ACCOUNT}/jobs"
-
-
-def get(node, path, **parameters):
-    return node.admin_json(f"{path}?{urllib.parse.urlencode(parameters)}")
 
 
 def sent(node, path=JOBS):
@@ -36,7 +31,7 @@ def test_history_and_metrics_count_all_nodes_and_survive_their_failures(cluster)
     first, second, third = cluster.nodes
     queues = [queue_at(endpoint, "jobs") for endpoint in cluster.endpoints]
     dead = queue_at(first.endpoint, "dead")
-    queues[0].set(RedrivePolicy=json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1}))
+    send_dead_letters(queues[0], dead)
     dead.delete_queue()
     # A node counts a member's messages from the first report that it gets from that member.
     wait_for(lambda: all(not get(it, "/queues")["unreachable_nodes"] for it in cluster.nodes))

@@ -32,6 +32,7 @@ from squorum_tests.sqs.bulk import (
 )
 from squorum_tests.sqs.client import impatient_sqs
 from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.sqs.schedule import Group, at, scheduler_at
 from squorum_tests.sqs.topic import RAW, Topic, queue_at, sns_at
 from squorum_tests.variants import long_variant
@@ -235,7 +236,7 @@ def keeping_space_for_a_flush(nodes):
 
 def source_and_dead_letters(node):
     source, dead = queue_at(node.endpoint, "source"), queue_at(node.endpoint, "dead")
-    source.set(RedrivePolicy=json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1}))
+    send_dead_letters(source, dead)
     return source, dead
 
 

@@ -7,8 +7,6 @@ import os
 import subprocess
 import time
 
-import pytest
-
 from squorum_tests.nodes.node import Node, binary
 from squorum_tests.sqs import client
 from squorum_tests.sqs.topic import queue_at
@@ -69,7 +67,6 @@ def dies_and_comes_back(cluster, index: int, unheard: list[Node]) -> None:
     cluster.wait_until_well()
 
 
-@pytest.mark.timeout(300)
 def test_nodes_outlive_their_readers(make_cluster):
     """One reader ends, one sleeps, and one writes to a full disk."""
     cluster = make_cluster()
@@ -87,7 +84,6 @@ def test_nodes_outlive_their_readers(make_cluster):
         assert node.stop() == 0
 
 
-@pytest.mark.timeout(300)
 def test_at_debug_leaders_stay_and_people_can_read(make_cluster, figures):
     cluster = make_cluster()
     for node, directives in zip(cluster.nodes, DIRECTIVES, strict=True):

@@ -3,27 +3,17 @@ ext4 of its own whose power is cut, so that only what was synced is left."""
 
 import contextlib
 import random
-import re
 import time
 
 import pytest
 
-from squorum_tests.faults import ext4_image
-from squorum_tests.faults.ext4_image import Ext4Image
+from squorum_tests import needs
+from squorum_tests.faults.ext4_image import DEAD_DISK, Ext4Image
 from squorum_tests.workloads.scenarios import survive_loss_of_all
 
-# A dead disk is an error, and saying so is right.
-DEAD_DISK = re.compile(
-    r"input/output error|os error 5|I/O error|EIO|the log is closed", re.IGNORECASE
-)
 APART_SECONDS_MAX = 0.05
 
-pytestmark = [
-    pytest.mark.timeout(900),
-    pytest.mark.skipif(
-        ext4_image.why_not_available() is not None, reason=str(ext4_image.why_not_available())
-    ),
-]
+pytestmark = [pytest.mark.timeout(900), needs.EXT4]
 
 
 @pytest.fixture

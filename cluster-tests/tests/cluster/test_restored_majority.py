@@ -15,8 +15,6 @@ from squorum_tests.nodes.replicas import wait_until_equal
 from squorum_tests.sqs.topic import queue_at
 from squorum_tests.waiting import wait_for
 
-pytestmark = pytest.mark.timeout(300)
-
 RESTORED, NEWER = (0, 1), 2
 STOPPED = "this node has stopped serving to protect its data"
 SMALL_LOG = ("--checkpoint-mib", "1", "--log-retention-mib", "1")

@@ -6,13 +6,10 @@ import pytest
 
 from squorum_tests.faults.sqs_proxy import proxy
 from squorum_tests.sqs import access_keys
+from squorum_tests.sqs.redrive import redrive_policy
 
 SMALL = ("--messages", "20", "--connections", "4", "--idle-timeout", "1s")
 needs_proxy = pytest.mark.skipif(access_keys.is_secured, reason="the proxy cannot sign requests")
-
-
-def redrive_policy(dead) -> str:
-    return json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1})
 
 
 @pytest.mark.parametrize("mode", ["pipeline", "send", "drain"])

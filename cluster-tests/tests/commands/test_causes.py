@@ -1,29 +1,20 @@
 """`squorum queue causes`, and the redrive of one cause or of a subscription's dead letters."""
 
-import json
 import shlex
-from urllib.parse import quote
 
+from squorum_tests.sqs.controls import report_error
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.waiting import wait_for
 
 
 def fail(source: Queue, dead: Queue, error: str, count: int) -> None:
     """Sends messages, and returns each with an error so that it becomes a dead letter."""
-    source.set(RedrivePolicy=json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1}))
+    send_dead_letters(source, dead)
     expected = dead.counters()[0] + count
-
-    def report(request, **_):
-        request.headers["Squorum-Error"] = quote(error)
-
-    event = "before-sign.sqs.ChangeMessageVisibility"
-    source.sqs.meta.events.register(event, report)
-    try:
-        for _ in range(count):
-            source.send()
-            source.change(source.receive_one(), 0)
-    finally:
-        source.sqs.meta.events.unregister(event, report)
+    for _ in range(count):
+        source.send()
+        report_error(source, error, source.receive_one())
     wait_for(lambda: not source.receive() and dead.counters()[0] >= expected)
 
 

@@ -50,10 +50,9 @@ def test_a_release_ends_a_retry_delay_but_no_other_delay(shell, queue):
     assert jobs.receive_one()["Body"] == "failed"
 
 
-def test_the_mappings_of_a_function_are_paused_and_resumed(make_node, tmp_path):
+def test_the_mappings_of_a_function_are_paused_and_resumed(serve, tmp_path):
     with WebEndpoint() as server:
-        node = make_node(arguments=("--function", f"resize={server.route('/').url}"))
-        node.start()
+        node = serve("--function", f"resize={server.route('/').url}")
         shell, api = Shell(tmp_path, node), lambda_at(node.endpoint)
         assert "no event source mappings" in shell.error("function", "pause", "resize")
         for name in "ab":

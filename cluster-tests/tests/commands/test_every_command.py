@@ -4,12 +4,11 @@ import functools
 import json
 import re
 import subprocess
-import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import pytest
 
+from squorum_tests.machines.http_server import QuietHandler, serving
 from squorum_tests.nodes.commands import environment_of_user
 from squorum_tests.nodes.node import binary
 
@@ -147,28 +146,18 @@ def commands(parent: str = "") -> dict[str, set[str]]:
     return found
 
 
-class AlwaysSucceeds(BaseHTTPRequestHandler):
+class AlwaysSucceeds(QuietHandler):
     def respond(self):
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        self.send_response(200)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", "2")
-        self.send_header("Connection", "close")
-        self.end_headers()
-        self.wfile.write(b"{}")
+        self.reply(200, [("Content-Type", "application/json"), ("Connection", "close")], b"{}")
 
     do_GET = do_POST = do_PUT = do_DELETE = respond
-
-    def log_message(self, *_):
-        pass
 
 
 @pytest.fixture(scope="module")
 def wrong_server():
-    with ThreadingHTTPServer(("127.0.0.1", 0), AlwaysSucceeds) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        yield f"http://127.0.0.1:{server.server_port}"
-        server.shutdown()
+    with serving(AlwaysSucceeds) as port:
+        yield f"http://127.0.0.1:{port}"
 
 
 @pytest.mark.core

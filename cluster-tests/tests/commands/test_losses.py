@@ -8,6 +8,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from squorum_tests.nodes.shell import Shell
+from squorum_tests.sqs.redrive import redrive_policy
 from squorum_tests.waiting import wait_for
 
 FOURTEEN_DAYS = "1209600"
@@ -83,7 +84,7 @@ def test_a_missing_dead_letter_queue_is_created_for_14_days(shell, unique, suffi
 def test_a_pairing_whose_dead_letters_can_expire_is_refused(shell, queue, unique):
     short, week, jobs = queue(), queue(MessageRetentionPeriod=604800), queue()
     shell.run("queue", "set", jobs.name, "--dead-letter-queue", week.name)
-    policy = json.dumps({"deadLetterTargetArn": short.arn, "maxReceiveCount": 3})
+    policy = redrive_policy(short, 3)
     name = unique()
     for command in (
         ("create", name, "--dead-letter-queue", short.name),
@@ -100,7 +101,7 @@ def test_a_pairing_whose_dead_letters_can_expire_is_refused(shell, queue, unique
 
 def test_an_existing_pairing_is_only_reported(shell, queue):
     dead = queue()
-    jobs = queue(RedrivePolicy=json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 5}))
+    jobs = queue(RedrivePolicy=redrive_policy(dead, 5))
     for command in (("create", "--dead-letter-queue", dead.name), ("set", "--max-receives", "2")):
         assert "can expire on arrival" in shell.outputs("queue", *command, jobs.name)[1]
 

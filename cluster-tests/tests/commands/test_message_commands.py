@@ -1,6 +1,5 @@
 """The commands that act on selected messages, and `queue redrive`."""
 
-import json
 import signal
 import uuid
 
@@ -9,6 +8,7 @@ import pytest
 from squorum_tests.nodes.shell import Shell
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.sqs.topic import queue_at
 from squorum_tests.waiting import wait_for
 
@@ -22,7 +22,7 @@ def fill(queue: Queue, count: int, **fields: str) -> list[str]:
 
 
 def dead_letter(source: Queue, dead: Queue, count: int) -> list[str]:
-    source.set(RedrivePolicy=json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1}))
+    send_dead_letters(source, dead)
     expected, ids = dead.counters()[0] + count, fill(source, count)
     wait_for(lambda: not source.receive(VisibilityTimeout=0) and dead.counters()[0] >= expected)
     return ids

@@ -9,6 +9,7 @@ import pytest
 from squorum_tests.nodes.shell import Shell
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.redrive import redrive_policy
 
 HOSTILE = "=cmd|' /C calc'!A0 <b>é😀</b>\nID: FORGED\r\t\x7f\x9b2J\u202eevil\u2066\n"
 UNSAFE = re.compile("[\x00-\x09\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069]")
@@ -142,9 +143,8 @@ def test_purge_and_delete_need_confirmation(shell, queue):
     assert "does not exist" in shell.error("queue", "delete", jobs.name, "--yes")
 
 
-def test_without_the_console_the_commands_use_the_sqs_port(make_node, shell):
-    node = make_node(arguments=("--console", "off"))
-    node.start()
+def test_without_the_console_the_commands_use_the_sqs_port(serve, shell):
+    node = serve("--console", "off")
     shell = Shell(shell.home, node, shell.variables)
     error = shell.error("queue", "create", "jobs")
     assert "--console off" in error
@@ -158,7 +158,7 @@ def test_without_the_console_the_commands_use_the_sqs_port(make_node, shell):
 @pytest.mark.parametrize("deletes", [True, False])
 def test_one_run_receives_a_message_only_once(shell, queue, has_flag, deletes):
     dead = queue()
-    policy = json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1})
+    policy = redrive_policy(dead)
     jobs = queue(RedrivePolicy=policy, VisibilityTimeout=600 if has_flag else 0)
     jobs.send()
     flags = ["--visibility-timeout", "0"] * has_flag + ["--delete"] * deletes
@@ -178,7 +178,7 @@ def test_only_existing_tags_count_as_removed(shell, queue):
 
 def test_a_queue_cannot_be_its_own_dead_letter_queue(shell, queue):
     jobs = queue()
-    policy = json.dumps({"deadLetterTargetArn": jobs.arn, "maxReceiveCount": 1})
+    policy = redrive_policy(jobs)
     for flags in (("--dead-letter-queue", jobs.name), ("--attribute", f"RedrivePolicy={policy}")):
         assert "its own dead-letter queue" in shell.error("queue", "set", jobs.name, *flags)
     assert "RedrivePolicy" not in jobs.attributes()

@@ -172,10 +172,8 @@ def test_a_mistake_is_explained(shell):
     assert "not a valid schedule name" in shell.error("schedule", "show", "a?b")
 
 
-def test_a_role_that_may_send_is_required_with_authentication(make_node, tmp_path):
-    node = make_node()
-    node.found_closed()
-    node.start()
+def test_a_role_that_may_send_is_required_with_authentication(serve, tmp_path):
+    node = serve(closed=True)
     root = Shell(tmp_path, node, access_keys.ROOT.environment)
     jobs, _ = (root.json("queue", "create", it)["QueueArn"] for it in ("jobs", "dead"))
     create = ("schedule", "create", "a", *FAR, "--queue", "jobs")

@@ -41,9 +41,8 @@ def test_the_url_of_another_cluster_is_refused(shell, staging, queue):
     assert jobs.counters() == (0, 0, 0)
 
 
-def test_the_public_url_is_accepted_although_it_is_unreachable(make_node, shell):
-    node = make_node(arguments=["--public-url", f"http://127.0.0.1:{free_port()}"])
-    node.start()
+def test_the_public_url_is_accepted_although_it_is_unreachable(serve, shell):
+    node = serve("--public-url", f"http://127.0.0.1:{free_port()}")
     shell = Shell(shell.home, node, shell.variables)
     shell.run("queue", "send", shell.json("queue", "create", "jobs")["QueueUrl"], "body")
     assert len(shell.json("queue", "peek", "jobs")["messages"]) == 1

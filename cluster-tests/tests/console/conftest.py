@@ -12,6 +12,11 @@ from squorum_tests.programs.function import ERROR, Function, write_configuration
 from squorum_tests.sqs.access_keys import ROOT
 
 
+def pytest_itemcollected(item):
+    """One worker runs all of these tests, so that only one browser runs at a time."""
+    item.add_marker(pytest.mark.xdist_group("console"))
+
+
 # Playwright runs an event loop in the test's thread, so it must stop before other tests start.
 @pytest.fixture(scope="module")
 def browser():

@@ -14,7 +14,7 @@ from squorum_tests.waiting import wait_for
 LONG = pytest.mark.long("repeats the console's actions in another configuration")
 # The short form uses the configuration with the most parts: signatures, a host name and a prefix.
 MODES = ["secured+proxy", pytest.param("open", marks=LONG), pytest.param("open+proxy", marks=LONG)]
-pytestmark = [pytest.mark.xdist_group("console"), pytest.mark.parametrize("mode", MODES)]
+pytestmark = pytest.mark.parametrize("mode", MODES)
 
 
 def select(console, *bodies: str) -> None:

@@ -12,7 +12,6 @@ from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow
 
-pytestmark = pytest.mark.xdist_group("console")
 LONG = pytest.mark.long("needs a browser for a rare case")
 
 

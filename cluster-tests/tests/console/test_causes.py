@@ -10,7 +10,6 @@ from squorum_tests.browser.scene import Scene
 from squorum_tests.programs.web_endpoint import Response, WebEndpoint
 from squorum_tests.sqs.web_subscriber import WebSubscriber, redrive_to, retries
 
-pytestmark = pytest.mark.xdist_group("console")
 LONG = pytest.mark.long("starts a node and a browser for one more action on dead letters")
 ERRORS = {"a": "the card was declined", "b": "the database is down", "c": ""}
 

@@ -13,10 +13,7 @@ from squorum_tests.sqs.mapping import Mapping, lambda_at
 from squorum_tests.sqs.policies import allow
 
 # This configuration has the most parts: signatures, a host name and a prefix.
-pytestmark = [
-    pytest.mark.xdist_group("console"),
-    pytest.mark.parametrize("mode", ["secured+proxy"]),
-]
+pytestmark = pytest.mark.parametrize("mode", ["secured+proxy"])
 
 
 def test_pause_and_resume_a_queue_and_a_mapping(console, scene):

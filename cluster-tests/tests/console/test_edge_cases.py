@@ -12,8 +12,6 @@ from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import create_queue
 from squorum_tests.variants import long_variant
 
-pytestmark = pytest.mark.xdist_group("console")
-
 
 @pytest.mark.parametrize(
     ("region", "partition"), [("cn-north-1", "aws-cn"), long_variant("us-gov-west-1", "aws-us-gov")]

@@ -7,22 +7,17 @@ from playwright.sync_api import expect
 
 from squorum_tests.browser.console import queue_route
 from squorum_tests.browser.scene import Scene
-from squorum_tests.nodes.cluster import on_loopback
 from squorum_tests.nodes.leaders import wait_for_leader
 
-pytestmark = [pytest.mark.xdist_group("console"), pytest.mark.long("waits for a failover")]
+pytestmark = pytest.mark.long("waits for a failover")
 
 
 @pytest.fixture
-def three(tmp_path):
-    cluster = on_loopback(tmp_path)
-    try:
-        cluster.start()
-        cluster.wait_until_well()
-        yield cluster
-    finally:
-        for node in cluster.nodes:
-            node.remove()
+def three(make_local_cluster):
+    cluster = make_local_cluster()
+    cluster.start()
+    cluster.wait_until_well()
+    return cluster
 
 
 def fail_during(console, url: str, number: int, fail) -> None:

@@ -8,7 +8,6 @@ from playwright.sync_api import expect
 from squorum_tests.browser.console import queue_route
 from squorum_tests.waiting import wait_for
 
-pytestmark = pytest.mark.xdist_group("console")
 LONG = pytest.mark.long("needs a browser for a rare case")
 FRAMES = "".join(f'  File "/app/worker.py", line {n}, in step\n    step()\n' for n in range(5))
 ERRORS = {"a": "KeyError: 'sku'", "b": "ValueError: no price", "c": "TimeoutError: too slow"}

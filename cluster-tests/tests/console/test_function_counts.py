@@ -18,8 +18,6 @@ from squorum_tests.sqs.mapping import PARTIAL_RESPONSES, Mapping, lambda_at
 from squorum_tests.sqs.policies import allow
 from squorum_tests.waiting import wait_for
 
-pytestmark = pytest.mark.xdist_group("console")
-
 
 def get(node, path: str) -> dict:
     return wait_for(lambda: node.admin_json(path), ignoring=AssertionError)

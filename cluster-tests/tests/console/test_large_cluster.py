@@ -1,9 +1,6 @@
 """The cluster page stays readable with 50 nodes, and shows their problems first."""
 
-import pytest
 from playwright.sync_api import expect
-
-pytestmark = pytest.mark.xdist_group("console")
 
 NODES, SHARDS, PAGE_SIZE = 50, 130, 15
 DOWN = 47

@@ -6,13 +6,11 @@ import pytest
 from playwright.sync_api import expect
 
 from squorum_tests.browser.console import queue_route
-from squorum_tests.nodes.cluster import on_loopback
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow
 
-pytestmark = pytest.mark.xdist_group("console")
 LONG = pytest.mark.long("needs a browser for a rare case")
 
 
@@ -104,28 +102,24 @@ def test_a_failed_redrive_is_explained(console, scene):
 
 
 @LONG
-def test_unreachable_nodes_are_not_shown_as_working(tmp_path, open_console):
-    cluster = on_loopback(tmp_path)
-    try:
-        cluster.start()
-        console = open_console(cluster.nodes[0])
-        console.open("cluster")
-        groups = console.rows("Raft groups")
-        expect(groups.first).to_contain_text("Up to date")
-        cluster.kill(2)
-        expect(groups.first).to_contain_text(": unreachable")
-        expect(groups.filter(has_text="Up to date")).to_have_count(0)
+def test_unreachable_nodes_are_not_shown_as_working(make_local_cluster, open_console):
+    cluster = make_local_cluster()
+    cluster.start()
+    console = open_console(cluster.nodes[0])
+    console.open("cluster")
+    groups = console.rows("Raft groups")
+    expect(groups.first).to_contain_text("Up to date")
+    cluster.kill(2)
+    expect(groups.first).to_contain_text(": unreachable")
+    expect(groups.filter(has_text="Up to date")).to_have_count(0)
 
-        cluster.kill(1)
-        health = console.region("Health")
-        expect(health).to_contain_text("It reaches only 1 of 3 nodes")
-        expect(health.get_by_text("Start the unreachable members")).to_have_count(1)
-        expect(
-            groups.filter(has_not_text=re.compile("no leader|stalled|is unreachable|no quorum"))
-        ).to_have_count(0)
-    finally:
-        for node in cluster.nodes:
-            node.remove()
+    cluster.kill(1)
+    health = console.region("Health")
+    expect(health).to_contain_text("It reaches only 1 of 3 nodes")
+    expect(health.get_by_text("Start the unreachable members")).to_have_count(1)
+    expect(
+        groups.filter(has_not_text=re.compile("no leader|stalled|is unreachable|no quorum"))
+    ).to_have_count(0)
 
 
 @LONG

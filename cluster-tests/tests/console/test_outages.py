@@ -8,13 +8,11 @@ from playwright.sync_api import expect
 
 from squorum_tests.browser.console import HOST_NAME, queue_route
 from squorum_tests.browser.scene import Scene
-from squorum_tests.nodes.cluster import on_loopback
 from squorum_tests.nodes.node import ADMIN_DEADLINE_SECONDS
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.waiting import wait_for
 
-pytestmark = pytest.mark.xdist_group("console")
 LONG = pytest.mark.long("waits for several outages")
 HAS_GREEN = """[...document.querySelectorAll("body *")].some((it) =>
     it.checkVisibility() && getComputedStyle(it).color === "rgb(20, 115, 63)")"""
@@ -28,17 +26,12 @@ def staleness(node) -> set[str | None]:
 
 
 @pytest.fixture
-def three(tmp_path, mode):
-    cluster = on_loopback(tmp_path)
-    try:
-        for node in cluster.nodes if mode == "secured" else []:
-            node.found_closed()
-        cluster.start()
-        yield cluster
-        assert [line for node in cluster.nodes for line in node.unexpected_errors()] == []
-    finally:
-        for node in cluster.nodes:
-            node.remove()
+def three(make_local_cluster, mode):
+    cluster = make_local_cluster()
+    for node in cluster.nodes if mode == "secured" else []:
+        node.found_closed()
+    cluster.start()
+    return cluster
 
 
 def test_with_a_node_killed_and_then_without_a_quorum(three, open_console):

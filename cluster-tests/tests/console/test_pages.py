@@ -12,7 +12,6 @@ from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.mapping import Mapping, lambda_at
 from squorum_tests.sqs.topic import Topic, queue_at, sns_at
 
-pytestmark = pytest.mark.xdist_group("console")
 LONG = pytest.mark.long("visits every page again in another theme, size or configuration")
 LONG_NAME = "a-very-long-name-" + "x" * 60
 SETTINGS = ("attributes", "tags", "delivery controls", "redrive policy", "access policy")

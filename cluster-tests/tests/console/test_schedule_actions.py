@@ -12,8 +12,6 @@ from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.schedule import FUTURE, Group, new_role, scheduler_at, take_one
 
-pytestmark = pytest.mark.xdist_group("console")
-
 HOURLY = "rate(1 hour)"
 
 

@@ -1,12 +1,9 @@
 """The console lists schedules, pages through them, and shows why a run failed."""
 
-import pytest
 from playwright.sync_api import expect
 
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
-
-pytestmark = pytest.mark.xdist_group("console")
 
 # If this were parsed as HTML, the script would report an incident or violate the page's policy.
 MARKUP = "<img src=x onerror=reportIncident(1)><script>reportIncident(2)</script>"

@@ -7,7 +7,6 @@ from urllib.parse import urlencode
 
 import pytest
 
-from squorum_tests.nodes.cluster import on_loopback
 from squorum_tests.nodes.node import Node
 from squorum_tests.repository import ROOT as REPOSITORY
 from squorum_tests.sqs import client
@@ -80,16 +79,13 @@ def test_files_have_their_types_a_policy_and_a_tag(closed_node):
     )
 
 
-def test_the_page_is_served_while_the_node_waits_for_its_seeds(tmp_path):
-    node = on_loopback(tmp_path).nodes[0]
-    try:
-        node.spawn()
-        wait_for(lambda: node.admin_get("/health/live")[0] == 200)
-        assert admin(node, "/console/").send().status == 200
-        assert admin(node, "/session").send().status == 503
-        assert sqs_call(node, "ListQueues").send().status == 503
-    finally:
-        node.remove()
+def test_the_page_is_served_while_the_node_waits_for_its_seeds(make_local_cluster):
+    node = make_local_cluster().nodes[0]
+    node.spawn()
+    wait_for(lambda: node.admin_get("/health/live")[0] == 200)
+    assert admin(node, "/console/").send().status == 200
+    assert admin(node, "/session").send().status == 503
+    assert sqs_call(node, "ListQueues").send().status == 503
 
 
 def test_console_off_removes_the_page_and_the_aws_route(serve, tmp_path):

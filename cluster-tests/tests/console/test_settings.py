@@ -12,7 +12,6 @@ from squorum_tests.sqs.identities import new_user, set_policy
 from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.redrive import send_dead_letters
 
-pytestmark = pytest.mark.xdist_group("console")
 LONG = pytest.mark.long("fills in many forms")
 POLICY = "Policy (JSON)"
 

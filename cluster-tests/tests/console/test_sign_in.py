@@ -9,7 +9,7 @@ from squorum_tests.sqs.access_keys import ROOT, AccessKey
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow
 
-pytestmark = [pytest.mark.xdist_group("console"), pytest.mark.parametrize("mode", ["secured"])]
+pytestmark = pytest.mark.parametrize("mode", ["secured"])
 STORED = "JSON.stringify([{ ...sessionStorage }, { ...localStorage }, document.cookie])"
 
 

@@ -18,7 +18,6 @@ from squorum_tests.sqs.topic import Topic, queue_arn
 from squorum_tests.sqs.web_subscriber import CONFIRMATION, WebSubscriber, redrive_to
 from squorum_tests.waiting import wait_for
 
-pytestmark = pytest.mark.xdist_group("console")
 LONG = pytest.mark.long("starts a node and a browser for one more case of a subscription")
 FILTER, DEAD = "Filter policy (JSON)", "Dead-letter queue"
 

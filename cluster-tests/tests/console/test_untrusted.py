@@ -14,7 +14,6 @@ from squorum_tests.sqs.mapping import Mapping, lambda_at
 from squorum_tests.sqs.topic import typed
 from squorum_tests.waiting import wait_for
 
-pytestmark = pytest.mark.xdist_group("console")
 LONG = pytest.mark.long("visits more pages with the same texts")
 
 # If this were parsed as HTML, the script would report an incident or violate the page's policy.

@@ -14,8 +14,6 @@ from squorum_tests.sqs.topic import Subscription, follow
 from squorum_tests.sqs.web_subscriber import retries
 from squorum_tests.waiting import wait_for
 
-pytestmark = pytest.mark.xdist_group("console")
-
 
 class Webhook:
     """Logs each notification with the status that it answered."""

@@ -1,4 +1,4 @@
-"""Three nodes that the tests of one module share, and a web server that they may call."""
+"""Three nodes that the tests of one module share, and the functions that they may call."""
 
 import contextlib
 import itertools
@@ -7,16 +7,9 @@ import pytest
 
 from squorum_tests.nodes.cluster import NODES, on_loopback, started
 from squorum_tests.programs.lambda_runtimes import Host, function_run, python
-from squorum_tests.programs.web_endpoint import WebEndpoint
 from squorum_tests.sqs.mapping import Mapping, lambda_at
 
 FUNCTIONS = [f"f{number}" for number in range(10)]
-
-
-@pytest.fixture(scope="module")
-def web():
-    with WebEndpoint() as endpoint:
-        yield endpoint
 
 
 @pytest.fixture(scope="module")

@@ -18,8 +18,6 @@ BACKUPS = "docs/operate/backups.md"
 RECOVERY = "docs/operate/disaster-recovery.md"
 VARYING = re.compile(r"\d{8}T\w+-\w{8}|\d{4}-[\d-]+T[\d:]+Z|[\d.]+ (?:[KM]iB|B)|[\d.]*\d")
 
-pytestmark = pytest.mark.timeout(300)
-
 
 def run(script: str, node: Node, directory: Path, **variables: str) -> str:
     """Runs a script on the node's machine. `directory` takes the place of /mnt/backups."""
@@ -85,14 +83,13 @@ def filled(own_node) -> Node:
     "squorum backup verify",
     "squorum backup restore",
 )
-def test_a_backup_is_created_checked_and_restored(filled, make_node, tmp_path):
+def test_a_backup_is_created_checked_and_restored(filled, serve, tmp_path):
     assert_shown(run(block(BACKUPS, "create /mnt"), filled, tmp_path), BACKUPS)
     assert "Kept 2 backups" in run(block(BACKUPS, "backup prune"), filled, tmp_path)
     assert "is intact" in run(block(BACKUPS, "backup list"), filled, tmp_path)
     run(block(BACKUPS, "--full"), filled, tmp_path)
 
-    new = make_node()
-    new.start()
+    new = serve()
     assert_shown(run(block(BACKUPS, "backup restore"), new, tmp_path), BACKUPS)
     verified = run(block(BACKUPS, "squorum status"), new, tmp_path)
     assert verified.startswith("HEALTHY")

@@ -14,6 +14,7 @@ from pathlib import Path
 
 import pytest
 
+from squorum_tests import needs
 from squorum_tests.machines import network
 from squorum_tests.marks import marked
 from squorum_tests.nodes.node import CLUSTER_SECRET, ERROR_LINE, binary
@@ -61,12 +62,7 @@ ANY_CREDENTIALS = (
 )
 TO_JOBS_DEAD = {"deadLetterTargetArn": "arn:aws:sqs:us-east-1:000000000000:jobs-dead"}
 
-pytestmark = [
-    pytest.mark.timeout(300),
-    pytest.mark.skipif(
-        network.why_not_available() is not None, reason=str(network.why_not_available())
-    ),
-]
+pytestmark = needs.NAMESPACES
 
 
 @pytest.fixture

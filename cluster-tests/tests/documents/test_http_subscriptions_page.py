@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from squorum_tests import needs
 from squorum_tests.machines import network
 from squorum_tests.nodes.node import ERROR_LINE, binary, without_settings
 from squorum_tests.programs import clients
@@ -22,9 +23,7 @@ EXAMPLE = "examples/webhook/README.md"
 UNTIL_READY = "until squorum health > /dev/null 2>&1; do kill -0 $node; sleep 0.05; done"
 STOP_NODE = "kill $node; wait $node"
 
-pytestmark = pytest.mark.skipif(
-    network.why_not_available() is not None, reason=str(network.why_not_available())
-)
+pytestmark = needs.NAMESPACES
 
 
 def run(directory: Path, *steps: str) -> str:

@@ -20,8 +20,6 @@ UPGRADES_PAGE = "docs/operate/upgrades.md"
 NODE_ID = re.compile(r"\b[0-9a-f]{16}\b")
 EXIT_SECONDS_MAX = 30
 
-pytestmark = pytest.mark.timeout(300)
-
 
 @pytest.fixture
 def cluster_of_three(make_large_cluster):

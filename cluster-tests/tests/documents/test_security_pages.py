@@ -2,15 +2,10 @@
 
 import pytest
 
-from squorum_tests.machines import network
+from squorum_tests import needs
 from squorum_tests.programs.security_pages import authentication, shell_in, steps
 
-pytestmark = [
-    pytest.mark.timeout(300),
-    pytest.mark.skipif(
-        network.why_not_available() is not None, reason=str(network.why_not_available())
-    ),
-]
+pytestmark = needs.NAMESPACES
 
 
 @pytest.fixture

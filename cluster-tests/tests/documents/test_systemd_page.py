@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from squorum_tests import needs
 from squorum_tests.machines import network
 from squorum_tests.nodes.node import ERROR_LINE, binary
 from squorum_tests.programs.documents import blocks
@@ -22,12 +23,7 @@ PAGE = "docs/deploy/systemd.md"
 WITHOUT_SERVICE = "systemctl() { :; }\n"
 WITHOUT_USER = {"sudo -u squorum ": "", "sudo ": "", "-o squorum ": ""}
 
-pytestmark = [
-    pytest.mark.timeout(300),
-    pytest.mark.skipif(
-        network.why_not_available() is not None, reason=str(network.why_not_available())
-    ),
-]
+pytestmark = needs.NAMESPACES
 
 
 @dataclass

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from squorum_tests.machines import network
+from squorum_tests import needs
 from squorum_tests.programs.documents import fenced
 from squorum_tests.programs.security_pages import (
     APPLICATION,
@@ -39,12 +39,7 @@ EOF
 done
 """
 
-pytestmark = [
-    pytest.mark.timeout(300),
-    pytest.mark.skipif(
-        network.why_not_available() is not None, reason=str(network.why_not_available())
-    ),
-]
+pytestmark = needs.NAMESPACES
 
 
 def tls(*headings: str) -> list[str]:

@@ -14,6 +14,7 @@ from pathlib import Path
 
 import pytest
 
+from squorum_tests import needs
 from squorum_tests.machines import network
 from squorum_tests.nodes.cluster import peers_on_loopback
 from squorum_tests.nodes.node import binary, free_port
@@ -22,6 +23,7 @@ from squorum_tests.repository import ROOT
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT as ROOT_KEY
 from squorum_tests.sqs.queue import Queue, create_queue
+from squorum_tests.sqs.redrive import redrive_policy
 from squorum_tests.sqs.topic import Topic, sns_at
 from squorum_tests.sqs.web_subscriber import function_arn, subscribe
 from squorum_tests.waiting import wait_for
@@ -121,7 +123,6 @@ def test_an_alert_names_the_one_queue_in_trouble(own_node, promtool, tmp_path):
     promtool("test", "rules", str(tests))
 
 
-@pytest.mark.timeout(300)
 def test_every_alert_has_a_passing_unit_test(promtool):
     promtool("test", "rules", str(EXAMPLE / "alerts_test.yml"))
     alerts = re.findall(r"alert: (\w+)", (EXAMPLE / "alerts.yml").read_text())
@@ -161,7 +162,7 @@ def test_every_panel_shows_the_first_count(promtool, tmp_path, values, started_a
 
 
 @pytest.mark.documented("prometheus --config.file")
-@pytest.mark.skipif(network.why_not_available() is not None, reason="needs a network namespace")
+@needs.NAMESPACES
 def test_prometheus_starts_with_the_command_in_the_readme(tmp_path):
     program, *arguments = shown("examples/monitoring/README.md", "prometheus").split()
     # Prometheus stores its data below the working directory.
@@ -235,7 +236,7 @@ def test_alerts_fire_in_a_real_prometheus(make_cluster, tmp_path):
 
         wait_until_firing("SquorumCertificateExpires")
         dead = create_queue(sqs, "dead")
-        policy = json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1})
+        policy = redrive_policy(dead)
         for number in range(6):
             created = sqs.create_queue(QueueName=f"q{number}", Attributes={"RedrivePolicy": policy})
             queue = Queue(sqs, created["QueueUrl"])

@@ -15,9 +15,8 @@ def checkpoints(node) -> int:
     return int(re.search(r"^squorum_checkpoint_duration_seconds_count (\d+)", text, re.M)[1])
 
 
-def test_a_node_whose_state_cannot_be_written_is_not_ready(make_node):
-    node = make_node(arguments=("--checkpoint-mib", "1"))
-    node.start()
+def test_a_node_whose_state_cannot_be_written_is_not_ready(serve):
+    node = serve("--checkpoint-mib", "1")
     queue = make(client.sqs(node.endpoint), "orders")
     queue.send("x" * 1024 * KIB)
     wait_for(lambda: checkpoints(node) > 0)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from squorum_tests.faults import ext4_image
+from squorum_tests import needs
 from squorum_tests.faults.ext4_image import Ext4Image
 from squorum_tests.faults.full_disk import BODY_BYTES, fill, refusal_of, seconds_until_taken
 from squorum_tests.faults.small_disk import TAKEN_AGAIN_SECONDS_MAX, fill_and_drain
@@ -10,19 +10,14 @@ from squorum_tests.nodes.node import Node
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import body_of, drain, tag_of
-from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.queue import Queue, code_of, create_queue
 from squorum_tests.sqs.topic import RAW, Topic, sns_at
 from squorum_tests.waiting import wait_for
 
 ROUNDS = size(1, 20)
 DISK_BYTES = 192 << 20
 
-pytestmark = [
-    pytest.mark.timeout(1200),
-    pytest.mark.skipif(
-        ext4_image.why_not_available() is not None, reason=str(ext4_image.why_not_available())
-    ),
-]
+pytestmark = [pytest.mark.timeout(1200), needs.EXT4]
 
 
 @pytest.fixture
@@ -36,8 +31,7 @@ def node_on_disk(tmp_path, make_node):
 
 
 def make(node: Node, name: str) -> Queue:
-    sqs = client.impatient_sqs(node.endpoint)
-    return Queue(sqs, sqs.create_queue(QueueName=name)["QueueUrl"])
+    return create_queue(client.impatient_sqs(node.endpoint), name)
 
 
 def test_a_full_disk_refuses_sends_and_nothing_else(node_on_disk, figures):

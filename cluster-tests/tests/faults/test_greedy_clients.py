@@ -54,9 +54,8 @@ def test_bodies_that_never_come_do_not_block_others(own_node, connect):
         assert selector.select(0) == []
 
 
-def test_bodies_that_stall_are_evicted_when_memory_is_short(make_node, connect):
-    node = make_node(arguments=("--connection-memory-mib", "16"))
-    node.start()
+def test_bodies_that_stall_are_evicted_when_memory_is_short(serve, connect):
+    node = serve("--connection-memory-mib", "16")
     stalled = connect(node.port, LARGE_HEAD + b" " * (7 * MIB - 1))
 
     def is_evicted() -> bool:
@@ -99,9 +98,8 @@ def status(connection: RawConnection, **headers: str) -> int:
     return connection.call("ListQueues", {}, **headers).status
 
 
-def test_connections_per_address(make_node, connect):
-    node = make_node(arguments=("--max-connections-per-address", "2"))
-    node.start()
+def test_connections_per_address(serve, connect):
+    node = serve("--max-connections-per-address", "2")
     first, second = (connect(node.port, source="127.0.0.2") for _ in range(2))
     # Connections that arrive together can be counted in any order.
     assert (status(first), status(second)) == (200, 200)

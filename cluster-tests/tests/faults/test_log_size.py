@@ -15,10 +15,9 @@ LOG_MIB_MAX = RETENTION_MIB + 2 * CHECKPOINT_MIB + 4 * SEGMENT_MIB
 
 @pytest.mark.long("writes hundreds of megabytes")
 @pytest.mark.timeout(900)
-def test_quiet_groups_do_not_hold_up_the_log(make_node):
+def test_quiet_groups_do_not_hold_up_the_log(serve):
     arguments = ("--log-retention-mib", str(RETENTION_MIB), "--checkpoint-mib", str(CHECKPOINT_MIB))
-    node = make_node(arguments=arguments)
-    node.start()
+    node = serve(*arguments)
     queue = queue_on(node, "busy")
     sizes = []
     for _ in range(SENT_MIB):

@@ -46,9 +46,8 @@ def assert_clean(report: dict) -> None:
 @pytest.mark.long("needs a large backlog")
 @pytest.mark.timeout(5400)
 @pytest.mark.parametrize("groups", [0, GROUPS], ids=["standard", "fifo"])
-def test_backlog_costs_no_memory(make_node, groups):
-    own_node = make_node(arguments=BUDGET_ARGUMENTS)
-    own_node.start()
+def test_backlog_costs_no_memory(serve, groups):
+    own_node = serve(*BUDGET_ARGUMENTS)
     fresh = resident_mib(own_node)
     budget = fresh + MEMTABLE_MIB + BLOCK_CACHE_MIB + LOG_TAIL_MIB
     queue = "backlog.fifo" if groups else "backlog"

@@ -2,12 +2,13 @@
 was synced is left. The same bars as for SIGKILL."""
 
 import random
-import re
 import time
 
 import pytest
 
+from squorum_tests import needs
 from squorum_tests.faults import ext4_image
+from squorum_tests.faults.ext4_image import DEAD_DISK
 from squorum_tests.size import seed, size
 from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.profile import Profile
@@ -16,15 +17,8 @@ from squorum_tests.workloads.workload import judge, running
 CUTS = size(2, 10)
 READY_SECONDS_MAX = 2.0
 PROFILES = [Profile("orders"), Profile("payments.fifo"), Profile("large", body_bytes=20_000)]
-# A dead disk is an error, and saying so is right. What the log refuses after the first failure, in
-# the moment before the process ends, is reported as a log that is closed.
-DEAD_DISK = re.compile(
-    r"input/output error|os error 5|I/O error|EIO|the log is closed", re.IGNORECASE
-)
 
-pytestmark = pytest.mark.skipif(
-    ext4_image.why_not_available() is not None, reason=str(ext4_image.why_not_available())
-)
+pytestmark = needs.EXT4
 
 
 @pytest.fixture

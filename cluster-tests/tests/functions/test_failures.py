@@ -1,7 +1,6 @@
 """Functions that fail, hang or cannot be reached, and which of them cause dead letters."""
 
 import itertools
-import json
 import time
 
 import pytest
@@ -34,7 +33,7 @@ def test_a_failed_message_returns_when_the_queues_visibility_timeout_ends(connec
 @pytest.mark.lambda_fact("8.6 8.8")
 def test_the_queues_redrive_policy_limits_the_attempts(connect, queue, function):
     source, dead = queue(), queue()
-    source.set(RedrivePolicy=json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 2}))
+    send_dead_letters(source, dead, 2)
     function.answer(then=ERROR)
     connect(source, function, quick_retries=True)
     sent = source.send("poison")

@@ -1,6 +1,5 @@
 """FIFO queues: each message group is delivered in order, whatever fails."""
 
-import json
 import time
 from collections import Counter
 
@@ -9,6 +8,7 @@ import pytest
 from squorum_tests.programs.function import ERROR, SUCCESS, THROTTLED, failures, receive_count
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.mapping import PARTIAL_RESPONSES
+from squorum_tests.sqs.redrive import send_dead_letters
 
 MIB = 1024 * 1024
 
@@ -91,7 +91,7 @@ def test_order_survives_throttles_and_errors(backlog, fifo, function):
 @pytest.mark.lambda_fact("10.4")
 def test_reported_messages_return_in_order_until_they_are_dead_letters(backlog, fifo, function):
     source, dead = fifo(), fifo()
-    source.set(RedrivePolicy=json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 2}))
+    send_dead_letters(source, dead, 2)
     fill(source, a=4)
     function.answer(lambda records: failures(*records[1:]), lambda records: failures(records[-1]))
     backlog(source, **PARTIAL_RESPONSES)

@@ -40,13 +40,12 @@ def test_a_variable_overrides_the_url_of_a_table_and_keeps_its_other_keys(node_w
     assert [configuration(FunctionName=it)["Timeout"] for it in ("resize", "other")] == [77, 30]
 
 
-def test_a_qualifier_can_have_its_own_url(make_node):
+def test_a_qualifier_can_have_its_own_url(serve):
     with Function("f") as plain, Function("f:PROD") as production:
         flags = [
             part for it in (plain, production) for part in ("--function", f"{it.name}={it.url}")
         ]
-        node = make_node(arguments=tuple(flags))
-        node.start()
+        node = serve(*flags)
         for name in ("f", "f:PROD", "f:TEST"):
             deliver(node, name)
     assert (plain.bodies, production.bodies) == (["f", "f:TEST"], ["f:PROD"])

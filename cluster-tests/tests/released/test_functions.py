@@ -9,10 +9,9 @@ from squorum_tests.nodes.cluster import output_of
 from squorum_tests.nodes.released import RELEASES, newest_below
 from squorum_tests.nodes.upgrading import finish_upgrade, restart
 from squorum_tests.programs.function import Function, write_configuration
-from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.mapping import Mapping, filters, lambda_at, rejected
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import queue_on
 from squorum_tests.sqs.topic import sns_at
 from squorum_tests.waiting import wait_for
 
@@ -38,13 +37,8 @@ def old_node(make_node, function, tmp_path):
     return node
 
 
-def create_queue(node) -> Queue:
-    sqs = client.sqs(node.endpoint)
-    return Queue(sqs, sqs.create_queue(QueueName="jobs")["QueueUrl"])
-
-
 def test_stored_filters_that_exclude_every_string_can_be_kept(old_node, function):
-    source, pattern = create_queue(old_node), {"body": EXCLUDES_EVERY_STRING}
+    source, pattern = queue_on(old_node, "jobs"), {"body": EXCLUDES_EVERY_STRING}
     mapping = Mapping(lambda_at(old_node.endpoint), source.arn, function.name, **filters(pattern))
     sns = sns_at(old_node.endpoint)
     subscription = {
@@ -73,7 +67,7 @@ def test_counts_are_handed_over_only_after_the_upgrade(make_node, function, tmp_
     node = make_node(program=release.binary(), arguments=arguments)
     node.start()
     wait_for(lambda: node.status()["feature_level"] == release.feature_level)
-    source = create_queue(node)
+    source = queue_on(node, "jobs")
     Mapping(lambda_at(node.endpoint), source.arn, function.name)
 
     def calls() -> int:

@@ -20,7 +20,7 @@ from squorum_tests.nodes.stored_cluster import stored_cluster
 from squorum_tests.sqs import client, redrive
 from squorum_tests.sqs.access_keys import ANY
 from squorum_tests.sqs.client import ACCOUNT
-from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.queue import Queue, code_of, create_queue
 from squorum_tests.sqs.topic import RAW, Topic, queue_at, sns_at
 
 
@@ -150,7 +150,7 @@ def test_stored_keys_are_reported_and_can_be_rotated(stored):
     early.delete(message)
     early.send("duplicate", group="g0", id="e0")
     assert early.counters() == (secured.STORED_MESSAGES - 1, 0, 0)
-    late = new_queue(sqs, "late.fifo")
+    late = create_queue(sqs, "late.fifo")
     unkeyed = keys.keys(node)["exposure"]["unkeyed_digests"]
     assert early.arn in unkeyed
     assert late.arn not in unkeyed
@@ -175,11 +175,6 @@ def test_keys_can_be_rotated_before_a_rollback(stored, release):
     secured.check_even(stored, secured.STORED_MESSAGES)
 
 
-def new_queue(sqs, name: str) -> Queue:
-    attributes = {"FifoQueue": "true"} if name.endswith(".fifo") else {}
-    return Queue(sqs, sqs.create_queue(QueueName=name, Attributes=attributes)["QueueUrl"])
-
-
 def keep_one_message(source: Queue) -> None:
     for _ in range(sum(source.counters()) - 1):
         source.delete(source.receive_one())
@@ -190,4 +185,4 @@ def test_stored_encrypted_copies_get_new_ids_when_moved(stored):
     sqs = secured.connect(stored, "sqs")
     for name in ("even", "ledger.fifo"):
         keep_one_message(source := queue(sqs, name))
-        redrive.check_new_ids(source, new_queue(sqs, f"dead-{name}"))
+        redrive.check_new_ids(source, create_queue(sqs, f"dead-{name}"))

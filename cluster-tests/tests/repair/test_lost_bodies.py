@@ -12,6 +12,7 @@ from squorum_tests.nodes.released import RELEASES
 from squorum_tests.programs.web_endpoint import Response, WebEndpoint
 from squorum_tests.sqs import bulk
 from squorum_tests.sqs.queue import queue_on
+from squorum_tests.sqs.redrive import redrive_policy
 from squorum_tests.sqs.topic import Topic, sns_at
 from squorum_tests.sqs.web_subscriber import WebSubscriber
 from squorum_tests.waiting import wait_for
@@ -98,8 +99,7 @@ def test_a_message_without_any_copy_is_dead_lettered_and_stays_named(start_clust
     cluster = start_cluster(3, expect_losses)
     entry = cluster.nodes[0]
     dead = queue_on(entry, "dead")
-    policy = json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1})
-    source = queue_on(entry, "source", RedrivePolicy=policy)
+    source = queue_on(entry, "source", RedrivePolicy=redrive_policy(dead))
     sent = damage.send(source, 2 * MESSAGES)
     damage.scrub(entry)
     held = {}

@@ -1,7 +1,5 @@
 """While one copy of a body is intact, nothing is lost and no operator is needed."""
 
-import json
-
 import pytest
 
 from squorum_tests.faults import damage
@@ -9,6 +7,7 @@ from squorum_tests.nodes.cluster import output_of
 from squorum_tests.nodes.keys import use_master_keys
 from squorum_tests.sqs import bulk
 from squorum_tests.sqs.queue import queue_on
+from squorum_tests.sqs.redrive import redrive_policy
 from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(600)
@@ -33,8 +32,7 @@ def consume_bury_and_redrive(cluster, messages):
     nodes, entry = cluster.nodes, cluster.nodes[0]
     pids = [node.pid for node in nodes]
     dead = queue_on(entry, "dead")
-    policy = json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1})
-    source = queue_on(entry, "source", RedrivePolicy=policy)
+    source = queue_on(entry, "source", RedrivePolicy=redrive_policy(dead))
     ordered = queue_on(entry, "ordered.fifo", FifoQueue="true")
     doomed, in_order = damage.send(source, messages), damage.send(ordered, messages)
     # These are dead-lettered as stubs, without being delivered again.

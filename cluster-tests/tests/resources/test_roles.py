@@ -4,7 +4,6 @@ import json
 
 import pytest
 
-from squorum_tests.nodes.cluster import on_loopback
 from squorum_tests.programs.documents import blocks
 from squorum_tests.programs.resources import User, wait_for_findings
 from squorum_tests.repository import ROOT
@@ -95,19 +94,15 @@ def test_without_authentication_a_role_does_not_block_the_queues(serve, tmp_path
 
 
 @pytest.mark.long("starts a cluster")
-def test_three_nodes_create_the_same_roles_at_once(tmp_path):
+def test_three_nodes_create_the_same_roles_at_once(make_local_cluster, tmp_path):
     roles = "".join(WORKER.replace("roles.worker", f"roles.r{number}") for number in range(20))
     (tmp_path / "roles.toml").write_text(f"account = '{OTHER_ACCOUNTS[0]}'\n{roles}")
-    cluster = on_loopback(tmp_path, ("--resources", str(tmp_path / "roles.toml")))
-    try:
-        for node in cluster.nodes:
-            node.found_closed()
-        cluster.start()
-        user = User(tmp_path, cluster.nodes[0].endpoint, root_of(OTHER_ACCOUNTS[0]))
-        assert user.apply(roles, "--dry-run") == []
-        for node in cluster.nodes:
-            wait_for_findings(node)
-            assert "cannot create" not in node.log_path.read_text()
-    finally:
-        for node in cluster.nodes:
-            node.remove()
+    cluster = make_local_cluster("--resources", str(tmp_path / "roles.toml"))
+    for node in cluster.nodes:
+        node.found_closed()
+    cluster.start()
+    user = User(tmp_path, cluster.nodes[0].endpoint, root_of(OTHER_ACCOUNTS[0]))
+    assert user.apply(roles, "--dry-run") == []
+    for node in cluster.nodes:
+        wait_for_findings(node)
+        assert "cannot create" not in node.log_path.read_text()

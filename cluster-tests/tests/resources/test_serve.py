@@ -5,7 +5,6 @@ import json
 import pytest
 
 from squorum_tests.nodes import keys
-from squorum_tests.nodes.cluster import on_loopback
 from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.programs.resources import EVERYTHING, EXAMPLE, User, wait_for_findings
 from squorum_tests.programs.web_endpoint import WebEndpoint
@@ -22,24 +21,21 @@ def file(tmp_path):
     return path
 
 
-def test_three_nodes_create_everything_once_before_they_are_ready(tmp_path, function):
-    cluster = on_loopback(tmp_path, ("--resources", str(EVERYTHING), *function))
-    try:
-        for node in cluster.nodes:
-            node.found_closed()
-            keys.use_master_keys(node, "one")
-        cluster.start()
-        user = User(tmp_path, cluster.nodes[0].endpoint, access_keys.ROOT)
-        assert user.apply(EVERYTHING.read_text(), "--dry-run") == []
-        assert len(user.client("sns").list_subscriptions()["Subscriptions"]) == 3
-        assert len(user.client("lambda").list_event_source_mappings()["EventSourceMappings"]) == 2
-        for node in cluster.nodes:
-            wait_for_findings(node)
-            assert node.unexpected_errors() == []
-            assert "cannot create" not in node.log_path.read_text()
-    finally:
-        for node in cluster.nodes:
-            node.remove()
+def test_three_nodes_create_everything_once_before_they_are_ready(
+    make_local_cluster, tmp_path, function
+):
+    cluster = make_local_cluster("--resources", str(EVERYTHING), *function)
+    for node in cluster.nodes:
+        node.found_closed()
+        keys.use_master_keys(node, "one")
+    cluster.start()
+    user = User(tmp_path, cluster.nodes[0].endpoint, access_keys.ROOT)
+    assert user.apply(EVERYTHING.read_text(), "--dry-run") == []
+    assert len(user.client("sns").list_subscriptions()["Subscriptions"]) == 3
+    assert len(user.client("lambda").list_event_source_mappings()["EventSourceMappings"]) == 2
+    for node in cluster.nodes:
+        wait_for_findings(node)
+        assert "cannot create" not in node.log_path.read_text()
 
 
 def test_a_node_is_not_ready_until_the_last_queue_exists(make_node, tmp_path, file):

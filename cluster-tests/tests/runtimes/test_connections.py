@@ -5,7 +5,6 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from squorum_tests.nodes.cluster import on_loopback
 from squorum_tests.nodes.node import free_port
 from squorum_tests.programs.lambda_runtimes import function_run, python
 from squorum_tests.sqs import access_keys, client, encryption
@@ -39,25 +38,20 @@ def test_requests_are_signed_and_need_only_the_documented_actions(serve, host):
     runner.wait_until(lambda: len(runner.calls) == 2 and source.counters() == (0, 0, 0))
 
 
-def test_processing_continues_while_each_node_is_down_in_turn(host, tmp_path):
-    cluster = on_loopback(tmp_path / "cluster")
-    try:
-        cluster.start()
-        create_queue(client.sqs_of_users(cluster.endpoints[0]), "jobs", VisibilityTimeout=1)
-        flags = ("--endpoint-url", ",".join(cluster.endpoints), "--timeout", "3")
-        runner = host(function_run("jobs", python(), *flags), cluster.endpoints[0])
-        runner.wait_until(lambda: "starting the function" in runner.log)
-        for index in range(len(cluster.nodes)):
-            cluster.kill(index)
-            sqs = client.sqs_of_users(cluster.endpoints[index - 1])
-            source = Queue(sqs, sqs.get_queue_url(QueueName="jobs")["QueueUrl"])
-            source.send(body := f"without node {index}")
-            runner.wait_until(lambda: body in runner.bodies and source.counters() == (0, 0, 0))  # noqa: B023
-            cluster.start_node(index)
-        assert [line for node in cluster.nodes for line in node.unexpected_errors()] == []
-    finally:
-        for node in cluster.nodes:
-            node.remove()
+def test_processing_continues_while_each_node_is_down_in_turn(host, make_local_cluster):
+    cluster = make_local_cluster()
+    cluster.start()
+    create_queue(client.sqs_of_users(cluster.endpoints[0]), "jobs", VisibilityTimeout=1)
+    flags = ("--endpoint-url", ",".join(cluster.endpoints), "--timeout", "3")
+    runner = host(function_run("jobs", python(), *flags), cluster.endpoints[0])
+    runner.wait_until(lambda: "starting the function" in runner.log)
+    for index in range(len(cluster.nodes)):
+        cluster.kill(index)
+        sqs = client.sqs_of_users(cluster.endpoints[index - 1])
+        source = Queue(sqs, sqs.get_queue_url(QueueName="jobs")["QueueUrl"])
+        source.send(body := f"without node {index}")
+        runner.wait_until(lambda: body in runner.bodies and source.counters() == (0, 0, 0))  # noqa: B023
+        cluster.start_node(index)
 
 
 def test_the_command_survives_an_outage_of_every_node(own_node, host):

@@ -125,7 +125,6 @@ def test_a_second_control_c_at_a_breakpoint_returns_the_message(debug, terminal,
 
 
 @pytest.mark.long("stays at a breakpoint for longer than the default timeout and lease")
-@pytest.mark.timeout(300)
 def test_a_message_stays_hidden_at_a_breakpoint(debug, terminal, queue):
     source = queue(VisibilityTimeout=1)
     source.send()

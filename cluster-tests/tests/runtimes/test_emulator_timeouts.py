@@ -26,10 +26,8 @@ def function():
 
 
 @pytest.fixture
-def node(function, make_node, tmp_path):
-    node = make_node(arguments=write_configuration(tmp_path / "squorum.toml", [function]))
-    node.start()
-    return node
+def node(function, serve, tmp_path):
+    return serve(*write_configuration(tmp_path / "squorum.toml", [function]))
 
 
 @pytest.mark.parametrize(

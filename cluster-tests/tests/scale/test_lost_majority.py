@@ -74,13 +74,12 @@ def test_counters_do_not_omit_a_stopped_shard(five):
 
 
 @pytest.mark.long("waits until the command has stopped retrying")
-def test_migrate_fails_until_the_shard_returns(five, make_node, tmp_path):
+def test_migrate_fails_until_the_shard_returns(five, serve, tmp_path):
     victims, lost = plan_outage(five)
     gateway = next(it for it in five.members if it not in victims)
     jobs = through(five, gateway, create_affected_queue(five, lost))
     fill(jobs, MESSAGES)
-    target = make_node()
-    target.start()
+    target = serve()
 
     stop(five, victims, lost)
     arguments = (five.endpoints[gateway], target.endpoint, "--queue", jobs.name)

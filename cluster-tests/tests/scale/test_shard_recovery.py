@@ -6,7 +6,6 @@ from dataclasses import dataclass
 
 import pytest
 
-from squorum_tests.faults.fake_kms import FakeKms
 from squorum_tests.nodes.large_cluster import EXIT_DEADLINE_SECONDS, LargeCluster
 from squorum_tests.programs.documents import commands
 from squorum_tests.sqs import client
@@ -35,12 +34,6 @@ class Roles:
     third: int
     survivor: int
     lost: tuple[int, int]
-
-
-@pytest.fixture
-def kms():
-    with FakeKms() as fake:
-        yield fake
 
 
 def documented(ending: str) -> list[str]:

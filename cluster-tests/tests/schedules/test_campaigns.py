@@ -166,11 +166,10 @@ def metadata_of(node) -> tuple[float, float]:
     return size, node.metric("squorum_group_applied_index", group="meta")
 
 
-def test_a_million_in_one_group(make_node, figures):
+def test_a_million_in_one_group(serve, figures):
     count, together = 1_000_000, 10_000
     settings = {**CACHES_MIB, METADATA_QUOTA: 64}
-    node = make_node(arguments=tuple(f"--{name}={value}" for name, value in settings.items()))
-    node.start()
+    node = serve(*(f"--{name}={value}" for name, value in settings.items()))
     jobs, group = queue_on(node, "jobs"), Group(scheduler_at(node.endpoint), "reminders")
     empty_mib = resident_mib_after_restart(node, group, jobs)
     bytes_before, entries_before = metadata_of(node)

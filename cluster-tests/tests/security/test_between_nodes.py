@@ -35,10 +35,7 @@ def give_certificates(cluster: Cluster, directory) -> None:
 
 
 def test_plain_connections_end_once_nobody_needs_them(cluster, tmp_path):
-    queue = Queue(
-        sqs := client.sqs_of_users(cluster.nodes[0].endpoint),
-        sqs.create_queue(QueueName="jobs")["QueueUrl"],
-    )
+    queue = create_queue(client.sqs_of_users(cluster.nodes[0].endpoint), "jobs")
     queue.send("before")
     assert answers_plainly(cluster.nodes[1])
     # One of them comes back at another address.
@@ -207,10 +204,7 @@ def test_a_node_with_an_empty_disk_gets_all_that_is_sealed(make_cluster, tmp_pat
         keys.use_master_keys(node, "one")
     cluster.start()
     keys.wait_until_sealed(cluster.nodes[0], "one")
-    queue = Queue(
-        sqs := client.sqs_of_users(cluster.nodes[0].endpoint),
-        sqs.create_queue(QueueName="jobs")["QueueUrl"],
-    )
+    queue = create_queue(client.sqs_of_users(cluster.nodes[0].endpoint), "jobs")
     marker = secrets.token_hex(32)
     bodies = [marker * 8_000] * 10
     for body in bodies:

@@ -7,6 +7,7 @@ import pytest
 from squorum_tests.nodes.cluster import Cluster, peers_on_loopback
 from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.nodes.node import Node, free_port
+from squorum_tests.nodes.peer_port import refusal
 from squorum_tests.nodes.securing import root_keys, secure
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import ANY, OTHER_ACCOUNTS, ROOT, AccessKey
@@ -16,7 +17,6 @@ from squorum_tests.sqs.queue import code_of
 from squorum_tests.sqs.signatures import Request
 from squorum_tests.waiting import wait_for
 
-DEADLINE_SECONDS = 30.0
 ALLOW = "SQUORUM_ALLOW_UNAUTHENTICATED"
 ROOT_FILE = "SQUORUM_ROOT_CREDENTIALS_FILE"
 REFUSAL = "rejecting all clients"
@@ -42,12 +42,6 @@ def restart_refusing(node: Node, **variables: str) -> None:
     node.environment |= variables
     node.spawn()
     node.wait_for_log(REFUSAL)
-
-
-def failure(node: Node) -> str:
-    node.spawn()
-    assert node.process.wait(DEADLINE_SECONDS) == 1
-    return node.log_tail(1)
 
 
 @pytest.mark.core
@@ -119,7 +113,7 @@ def test_a_root_file_that_others_can_read_is_rejected(make_node, has_run):
         node.start()
         assert node.stop() == 0
     (node.directory / "root-credentials").chmod(0o644)
-    assert "mode 0644" in failure(node)
+    assert "mode 0644" in refusal(node)
 
 
 @pytest.mark.parametrize(
@@ -129,14 +123,14 @@ def test_a_root_file_that_others_can_read_is_rejected(make_node, has_run):
 def test_a_misspelled_variable_stops_the_node(make_node, name):
     node = make_node()
     node.environment[name] = "root"
-    assert f"{name}; rename it to {ROOT_FILE}" in failure(node)
+    assert f"{name}; rename it to {ROOT_FILE}" in refusal(node)
     assert not node.data_dir.exists()
 
 
 @pytest.mark.core
 def test_a_new_node_that_could_not_serve_creates_nothing(make_node):
     node = make_node(arguments=("--listen", f"0.0.0.0:{free_port()}"))
-    error = failure(node)
+    error = refusal(node)
     assert all(it in error for it in ("0.0.0.0", "squorum secure", "--allow-unauthenticated"))
     assert not node.data_dir.exists()
 
@@ -149,7 +143,7 @@ def test_the_banner_says_who_can_connect(cluster):
 def test_proxy_protocol_needs_trusted_proxies(make_node):
     endpoint = ("--listen", f"balanced=127.0.0.1:{free_port()}")
     node = make_node(arguments=(*endpoint, "--proxy-protocol", "balanced"))
-    assert "proxy-protocol needs trusted-proxies" in failure(node)
+    assert "proxy-protocol needs trusted-proxies" in refusal(node)
 
 
 @pytest.mark.parametrize(
@@ -186,8 +180,8 @@ def test_a_starting_node_shows_its_state_only_to_its_owner(make_node):
     assert [admin_status(node, path) for path in ("/status", "/metrics")] == [503, 503]
 
 
-def test_an_open_cluster_replicates_until_it_is_secured(make_node):
-    cluster = Cluster([make_node(arguments=own) for own in peers_on_loopback(3)])
+def test_an_open_cluster_replicates_until_it_is_secured(make_local_cluster):
+    cluster = make_local_cluster()
     for node in cluster.nodes:
         node.use_cluster_secret()
         node.environment |= PROXIED

@@ -1,7 +1,7 @@
 """Sends and publishes while the KMS fails at random and nodes are killed."""
 
+import functools
 import itertools
-import json
 import random
 import secrets
 import time
@@ -14,7 +14,8 @@ from squorum_tests.nodes.cluster import Cluster, peers_on_loopback
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import wait_until_empty
-from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.queue import Queue, code_of, create_queue
+from squorum_tests.sqs.redrive import redrive_policy
 from squorum_tests.sqs.topic import RAW, Topic, sns_at
 from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.traffic import Traffic
@@ -34,12 +35,9 @@ class Campaign:
         self.sent, self.published, self.key_faults = set(), {}, []
         self.kills = self.faults = 0
         sqs = client.sqs_of_users(cluster.endpoints[0])
-
-        def make(name, **attributes):
-            return Queue(sqs, sqs.create_queue(QueueName=name, Attributes=attributes)["QueueUrl"])
-
+        make = functools.partial(create_queue, sqs)
         self.poison, self.undelivered = make("poison"), make("undelivered", VisibilityTimeout="3")
-        redrive = json.dumps({"deadLetterTargetArn": self.poison.arn, "maxReceiveCount": 3})
+        redrive = redrive_policy(self.poison, 3)
         self.keyed = [
             make(name, KmsMasterKeyId=name, RedrivePolicy=redrive, VisibilityTimeout="3")
             for name in ("direct", "covered", "bare")

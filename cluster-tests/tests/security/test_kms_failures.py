@@ -8,21 +8,16 @@ import sys
 import pytest
 from botocore.exceptions import ClientError
 
-from squorum_tests.faults.fake_kms import TRANSIENT_FAULTS, FakeKms, arn_of
+from squorum_tests.faults.fake_kms import TRANSIENT_FAULTS, arn_of
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import Cluster, peers_on_loopback
 from squorum_tests.nodes.node import Node, binary
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.queue import code_of, create_queue, queue_on
+from squorum_tests.sqs.redrive import redrive_policy
 from squorum_tests.sqs.topic import RAW, Topic, sns_at
 from squorum_tests.waiting import wait_for
-
-
-@pytest.fixture
-def kms():
-    with FakeKms() as fake:
-        yield fake
 
 
 @pytest.fixture
@@ -160,7 +155,7 @@ def test_turning_encryption_on_is_pending_until_the_kms_works(kms, own_node):
 @pytest.mark.parametrize("visibility", [0, 30])
 def test_one_unreadable_message_holds_up_no_other(node, kms, visibility):
     dead = queue_on(node, "dead")
-    redrive = json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1})
+    redrive = redrive_policy(dead)
     queue = queue_on(node, "jobs", KmsMasterKeyId="bad", RedrivePolicy=redrive)
     unreadable = queue.send("unreadable")["MessageId"]
     queue.set(KmsMasterKeyId="good")

@@ -7,7 +7,6 @@ import pytest
 from botocore.config import Config
 from botocore.exceptions import ClientError
 
-from squorum_tests.nodes.cluster import on_loopback
 from squorum_tests.nodes.node import binary
 from squorum_tests.nodes.replicas import digests
 from squorum_tests.sqs import client
@@ -173,18 +172,13 @@ def test_a_move_to_a_full_account_waits(serve):
 
 
 @pytest.fixture
-def start_cluster(tmp_path):
-    nodes = []
-
-    def start_cluster(*arguments: str):
-        cluster = on_loopback(tmp_path, arguments)
-        nodes.extend(cluster.nodes)
+def start_cluster(make_local_cluster):
+    def start(*arguments: str):
+        cluster = make_local_cluster(*arguments)
         cluster.start()
         return cluster.nodes
 
-    yield start_cluster
-    for node in nodes:
-        node.remove()
+    return start
 
 
 def test_quotas_count_the_whole_cluster(start_cluster):

@@ -16,7 +16,7 @@ from squorum_tests.sqs.every_action import json_call
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow, deny, document, trust
 from squorum_tests.sqs.queue import Queue, code_of, create_queue
-from squorum_tests.sqs.redrive import dead_letter, ended_task, send_dead_letters
+from squorum_tests.sqs.redrive import dead_letter, ended_task, redrive_policy, send_dead_letters
 from squorum_tests.sqs.signatures import Request, Signer
 from squorum_tests.sqs.topic import Topic, envelope_in, follow, queue_at, sns_at
 
@@ -100,7 +100,7 @@ def test_a_redrive_policy_does_not_bypass_a_deny(node, sqs, queue, user, by):
     }
     reader = user(allow("sqs:*"), {**deny("sqs:ReceiveMessage"), **scope[by]})
     administrator = user(allow("sqs:*"), deny("sqs:ReceiveMessage"))
-    redrive = {"RedrivePolicy": json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1})}
+    redrive = {"RedrivePolicy": redrive_policy(dead)}
     for key, expected in ((reader, "AccessDenied"), (administrator, None)):
         own = client.of_service("sqs", node.endpoint, key)
         change = partial(own.set_queue_attributes, QueueUrl=pay.url, Attributes=redrive)

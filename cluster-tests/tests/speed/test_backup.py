@@ -91,10 +91,9 @@ def test_three_nodes_back_up_and_restore_faster_than_clients_send(make_cluster, 
 
 
 @pytest.mark.timeout(3600)
-def test_time_grows_linearly_and_memory_stays_flat(make_node, tmp_path):
+def test_time_grows_linearly_and_memory_stays_flat(serve, tmp_path):
     def make_nodes():
-        node = make_node()
-        node.start()
+        node = serve()
         return [node]
 
     require_disk(tmp_path, 20 * MILLION)

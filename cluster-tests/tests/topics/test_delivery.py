@@ -10,6 +10,7 @@ from squorum_tests.nodes.load import load
 from squorum_tests.nodes.stored import receive_exactly
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.queue import create_queue, md5, sha256
+from squorum_tests.sqs.redrive import redrive_policy
 from squorum_tests.sqs.topic import RAW, Topic, envelope_in, queue_arn, queue_at, sns_at, typed
 from squorum_tests.waiting import wait_for
 
@@ -181,7 +182,7 @@ def test_a_raw_message_that_sqs_rejects_is_a_dead_letter_in_an_envelope(topic, q
 
 def test_a_copy_is_the_same_when_peeked_at_dead_and_redriven(node, sqs, topic, queue):
     dead = queue()
-    inbox = queue(RedrivePolicy=json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1}))
+    inbox = queue(RedrivePolicy=redrive_policy(dead))
     topic.subscribe(inbox)
     topic.publish()
     first = inbox.receive_one(VisibilityTimeout=0)

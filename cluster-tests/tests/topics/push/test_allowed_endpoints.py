@@ -11,9 +11,8 @@ import urllib.request
 
 import pytest
 
-from squorum_tests.machines import network
+from squorum_tests import needs
 from squorum_tests.machines.name_server import TTL_SECONDS, NameServer
-from squorum_tests.nodes.cluster import on_loopback
 from squorum_tests.nodes.node import Node, free_port
 from squorum_tests.programs.web_endpoint import Response, WebEndpoint
 from squorum_tests.sqs import client
@@ -30,9 +29,6 @@ from squorum_tests.sqs.web_subscriber import (
 from squorum_tests.waiting import wait_for
 
 NAME = "hooks.test"
-needs_root = pytest.mark.skipif(
-    network.why_not_available() is not None, reason=str(network.why_not_available())
-)
 
 
 class ChangingNameServer(NameServer):
@@ -133,11 +129,10 @@ def test_malformed_urls_are_rejected(guarded, listener):
 
 
 @pytest.mark.sns("6.18")
-def test_the_ports_of_members_are_rejected_even_if_listed(request, tmp_path):
-    cluster = on_loopback(tmp_path)
+def test_the_ports_of_members_are_rejected_even_if_listed(make_local_cluster):
+    cluster = make_local_cluster()
     urls = []
     for node in cluster.nodes:
-        request.addfinalizer(node.remove)
         peer_port = node.arguments[1].rpartition(":")[2]
         urls += [f"http://127.0.0.1:{port}/" for port in (node.port, node.admin_port, peer_port)]
     urls.append(f"http://localhost:{cluster.nodes[0].admin_port}/")
@@ -149,7 +144,6 @@ def test_the_ports_of_members_are_rejected_even_if_listed(request, tmp_path):
     for url in urls:
         with internal():
             subscribe(topic, url)
-    assert [line for node in cluster.nodes for line in node.unexpected_errors()] == []
 
 
 def test_a_subscription_that_is_no_longer_allowed_keeps_its_backlog(serve, web, route):
@@ -171,7 +165,7 @@ def test_a_subscription_that_is_no_longer_allowed_keeps_its_backlog(serve, web, 
     assert hook.messages(1) == ["kept"]
 
 
-@needs_root
+@needs.NAMESPACES
 @pytest.mark.sns("6.19")
 def test_a_name_must_resolve(make_node, web, route):
     known, unknown = (f"http://{name}:{web.port}" for name in (NAME, "unknown.test"))
@@ -186,7 +180,7 @@ def test_a_name_must_resolve(make_node, web, route):
     assert made.requests[0].headers["Host"] == f"{NAME}:{web.port}"
 
 
-@needs_root
+@needs.NAMESPACES
 @pytest.mark.long("starts a name server and a node")
 def test_a_name_that_changes_its_address_never_reaches_a_member(make_node):
     """After the subscription has been confirmed, its name and port come to refer to the node.

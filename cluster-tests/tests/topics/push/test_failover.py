@@ -9,20 +9,13 @@ from pathlib import Path
 import pytest
 from botocore.exceptions import BotoCoreError, ClientError
 
-from squorum_tests.nodes.cluster import on_loopback
 from squorum_tests.programs.examples import kills_in_turn
 from squorum_tests.programs.web_endpoint import HANG, Response
 from squorum_tests.size import LONG
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.topic import RAW, Topic, queue_at, sns_at
-from squorum_tests.sqs.web_subscriber import (
-    WebSubscriber,
-    dead_letter,
-    gaps,
-    redrive_to,
-    retries,
-)
+from squorum_tests.sqs.web_subscriber import WebSubscriber, dead_letter, gaps, redrive_to, retries
 from squorum_tests.waiting import wait_for
 
 RETRY_SECONDS = 4
@@ -30,16 +23,11 @@ KILLS = 10
 
 
 @pytest.fixture
-def cluster(tmp_path, web):
-    made = on_loopback(tmp_path, ("--push-allow", web.url))
-    try:
-        made.start()
-        wait_for(made.is_balanced)
-        yield made
-        assert [line for node in made.nodes for line in node.unexpected_errors()] == []
-    finally:
-        for node in made.nodes:
-            node.remove()
+def cluster(make_local_cluster, web):
+    made = make_local_cluster("--push-allow", web.url)
+    made.start()
+    wait_for(made.is_balanced)
+    return made
 
 
 def sender_of(cluster, request) -> int:
