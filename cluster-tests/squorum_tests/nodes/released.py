@@ -22,6 +22,7 @@ DIRECTORY = ROOT / "cluster-tests/released"
 INSTALLER = ROOT / "scripts/install-released"
 # The lowest feature level at which a node serves. Data at a lower level is converted.
 REQUIRED_LEVEL = 17
+# The feature level that introduced each feature.
 NEW_IDS_ON_MOVE_LEVEL = 5
 CLUSTER_KEYS_LEVEL = 6
 
