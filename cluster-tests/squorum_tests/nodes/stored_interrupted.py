@@ -29,7 +29,7 @@ def create_queues(node: Node) -> Messages:
     messages: Messages = {}
     for suffix, attributes in (("", {}), (".fifo", {"FifoQueue": "true"})):
         made = [queue_on(node, name + suffix, **attributes) for name in QUEUES]
-        send_dead_letters(*made[1:])
+        send_dead_letters(made[1], made[2])
         messages |= {it.name: [] for it in made}
     return messages
 

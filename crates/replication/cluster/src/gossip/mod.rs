@@ -126,7 +126,8 @@ impl Gossip {
             self.view.tick();
             self.view.publish_alive();
             self.clocks.check_for_jumps();
-            self.incarnations.record_own_report(&self.reporter.report());
+            self.incarnations
+                .record_own_report(|| self.reporter.report());
             if closed_at.elapsed() >= IDLE_TIMEOUT {
                 self.peers.close_idle_connections();
                 closed_at = Instant::now();

@@ -241,8 +241,10 @@ impl Incarnations {
 
     /// Uses this node's own report to detect whether the cluster has committed an entry since the
     /// node started.
-    pub fn record_own_report(&self, report: &NodeReport) {
-        self.own_log.record_report(report);
+    pub fn record_own_report(&self, report: impl FnOnce() -> NodeReport) {
+        if !self.own_log.has_committed() {
+            self.own_log.record_report(&report());
+        }
     }
 
     /// Returns the information about the other members that must be saved to disk.
