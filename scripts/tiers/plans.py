@@ -23,7 +23,7 @@ DOCKER = Step("start Docker", ["scripts/start-docker-engine"])
 CORES = len(os.sched_getaffinity(0))
 RUST_IN_PARALLEL = f"--test-threads={2 * CORES}"
 # This is an upper bound: squorum_tests/admission.py starts a test only if CPU time is left over.
-IN_PARALLEL = [f"--numprocesses={min(4 * CORES, 16)}", "--dist=loadgroup"]
+IN_PARALLEL = [f"--numprocesses={min(3 * CORES, 16)}", "--dist=loadgroup"]
 
 
 @dataclass(frozen=True)

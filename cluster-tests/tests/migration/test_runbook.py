@@ -14,6 +14,7 @@ from squorum_tests.repository import ROOT
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow
+from squorum_tests.sqs.queue import create_queue
 from squorum_tests.variants import long_variant
 
 PAGE = "docs/start/migrating.md"
@@ -49,8 +50,8 @@ Copied the definitions. The source still has 150 messages.
 )
 def test_the_commands_print_what_the_page_shows(source, target, tmp_path: Path):
     old = client.sqs(source, region="eu-west-1")
-    migration.fill(migration.create(old, "jobs"), 120)
-    migration.fill(migration.create(old, "orders.fifo"), 30, groups=2)
+    migration.fill(create_queue(old, "jobs"), 120)
+    migration.fill(create_queue(old, "orders.fifo"), 30, groups=2)
     (tmp_path / "squorum").symlink_to(binary("squorum", "SQUORUM_BINARY"))
     (tmp_path / "credentials").touch(0o600)
     (tmp_path / "credentials").write_text(f"[aws]\n{KEY}[squorum]\n{KEY}")
@@ -94,7 +95,7 @@ def test_the_listed_permissions_are_sufficient(serve, tmp_path: Path):
         keys.append(new_user(iam, "migration", allow(actions)))
     source, target = endpoints
     sqs, sns = (client.of_service(name, source, access_keys.ROOT) for name in ("sqs", "sns"))
-    jobs = migration.create(sqs, "jobs")
+    jobs = create_queue(sqs, "jobs")
     jobs.send()
     sqs.tag_queue(QueueUrl=jobs.url, Tags={"team": "blue"})
     topic = sns.create_topic(Name="events", Tags=[{"Key": "team", "Value": "blue"}])["TopicArn"]

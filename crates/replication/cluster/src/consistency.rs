@@ -3,28 +3,21 @@
 
 use squorum_consensus::applied_in;
 use squorum_log::Log;
-use squorum_meta::{Member, Placement, read};
 use squorum_store::{Store, StoreError};
-use squorum_types::{GroupId, NodeId, TimeLimits};
+use squorum_types::{GroupId, NodeId};
 
 use super::error::BootstrapError;
 use super::stored_groups::read_stored_groups;
-use super::{ClusterRecord, Stage, read_record, write_record};
+use super::{ClusterRecord, Stage, read_record};
 
 /// Loads the node's cluster record and checks that it is consistent with the write-ahead log.
 /// `known_groups` lists the groups in that log. Returns `None` if the node is not in a cluster.
-///
-/// A standalone node that was created before cluster records were introduced does not have one. In
-/// that case, this function creates the record.
 pub fn load_verified_record<S: Store>(
     store: &S,
     node: NodeId,
     known_groups: &[GroupId],
 ) -> Result<Option<ClusterRecord>, BootstrapError> {
-    let record = match read_record(store)? {
-        Some(record) => Some(record),
-        None => create_single_node_record(store, node)?,
-    };
+    let record = read_record(store)?;
     let stored_groups = read_stored_groups(store)?;
     check(record.as_ref(), node, known_groups, stored_groups)?;
     Ok(record)
@@ -47,32 +40,6 @@ pub fn check_store_covers_log<S: Store>(store: &S, log: &Log) -> Result<(), Stor
         }
     }
     Ok(())
-}
-
-fn create_single_node_record<S: Store>(
-    store: &S,
-    node: NodeId,
-) -> Result<Option<ClusterRecord>, BootstrapError> {
-    let Some(cluster) = read::cluster(store)? else {
-        return Ok(None);
-    };
-    if cluster.bootstrap_node != node {
-        let cluster = cluster.id;
-        return Err(BootstrapError::OtherNode { cluster, node });
-    }
-    let record = ClusterRecord {
-        cluster_id: cluster.id,
-        members: vec![Member::active(node, String::new())],
-        membership_version: 0,
-        feature_level: 1,
-        limits: TimeLimits::DEFAULT,
-        shard_count: cluster.shard_count,
-        bootstrap_node: node,
-        stage: Stage::Started,
-        placement: Placement::everywhere(None, &[node].into(), cluster.shard_count),
-    };
-    write_record(store, &record)?;
-    Ok(Some(record))
 }
 
 fn check(
@@ -105,10 +72,11 @@ fn check(
 mod tests {
     #![allow(clippy::unwrap_used)]
 
-    use squorum_meta::ClusterId;
+    use squorum_meta::{ClusterId, Member};
     use squorum_store::memory::MemoryStore;
 
     use super::*;
+    use crate::write_record;
 
     const GROUPS: [GroupId; 3] = [GroupId(0), GroupId(1), GroupId(2)];
 
@@ -158,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn with_a_placement_the_log_must_contain_the_groups_that_it_has_had() {
+    fn the_log_must_contain_the_groups_that_it_has_had() {
         let store = store_with(Stage::Started);
         let record = read_record(&store).unwrap().unwrap();
         let membership = crate::testing::placed(2, &[&[1, 2], &[1, 2], &[1, 2]]);
