@@ -66,7 +66,8 @@ def consume_bury_and_redrive(cluster, messages):
 
 
 def test_damaged_bodies_are_consumed_dead_lettered_and_redriven(start_cluster):
-    consume_bury_and_redrive(start_cluster(3), MESSAGES)
+    # The share of the dead letters that reach a body file depends on timing.
+    consume_bury_and_redrive(start_cluster(3), 2 * MESSAGES)
 
 
 @pytest.mark.long("repeats the test with encryption")
