@@ -56,21 +56,14 @@ pub(crate) struct MetaState {
 /// Notifiers that wake the workers responsible for metadata tasks. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TaskNotifiers {
-    /// A counter that increases whenever work items may have been added.
-    pub(crate) work_version: Arc<AtomicU64>,
+    /// A counter that increases whenever the metadata may have changed.
+    pub(crate) state_version: Arc<AtomicU64>,
     /// Wakes the controller, which propagates queue changes to the shards, when it has new work.
     pub(crate) work: Arc<Notify>,
     /// Wakes the worker that runs move tasks whenever one of those tasks changes.
     pub(crate) moves: Arc<Notify>,
     /// Wakes the waiting long polls when a queue gains partitions.
     pub(crate) routing: watch::Sender<()>,
-}
-
-impl TaskNotifiers {
-    fn announce_work(&self) {
-        self.work_version.fetch_add(1, Ordering::Release);
-        self.work.notify_one();
-    }
 }
 
 impl MetaState {
@@ -188,11 +181,12 @@ impl ReplicatedState for MetaState {
     }
 
     fn committed(&mut self, _index: u64) {
+        self.notifiers.state_version.fetch_add(1, Ordering::Release);
         for change in self.changed.drain(..) {
             self.directory.invalidate(&change.key);
         }
         if std::mem::take(&mut self.has_new_work) {
-            self.notifiers.announce_work();
+            self.notifiers.work.notify_one();
         }
         if std::mem::take(&mut self.moves_changed) {
             self.notifiers.moves.notify_one();
@@ -208,7 +202,7 @@ impl ReplicatedState for MetaState {
         }
         if let Some(restore) = self.new_restore.take() {
             self.directory.clear();
-            self.notifiers.announce_work();
+            self.notifiers.work.notify_one();
             self.fence.publish(&restore);
         }
         self.publish_feature_level();
@@ -217,6 +211,7 @@ impl ReplicatedState for MetaState {
 
     fn reload(&mut self, store: &StateStore) -> Result<(), StoreError> {
         self.meta = Meta::open(store).map_err(to_store_error)?;
+        self.notifiers.state_version.fetch_add(1, Ordering::Release);
         self.publish_feature_level();
         self.membership.publish(read::membership(store)?);
         self.directory.clear();
@@ -224,7 +219,7 @@ impl ReplicatedState for MetaState {
         self.fence.publish(&RestoreState::read(store)?);
         self.usage.iter().try_for_each(|usage| usage.load(store))?;
         self.recent.clear();
-        self.notifiers.announce_work();
+        self.notifiers.work.notify_one();
         self.notifiers.moves.notify_one();
         self.notifiers.routing.send_replace(());
         Ok(())

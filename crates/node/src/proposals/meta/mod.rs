@@ -65,8 +65,8 @@ pub struct MetaHandle {
     log_clock: LogClock,
     entropy: Arc<dyn Entropy>,
     notifiers: TaskNotifiers,
-    /// The last `work_version` at which there was no work item.
-    idle_work_version: Arc<AtomicU64>,
+    /// The last result of `has_work` in the lowest bit, and its `state_version` in the other bits.
+    cached_has_work: Arc<AtomicU64>,
     leaders: LeaderClient,
     view: ClusterView,
     region_mismatches: RegionMismatchLog,
@@ -118,7 +118,7 @@ impl MetaHandle {
                 log_clock,
                 entropy: Arc::clone(&parts.entropy),
                 notifiers,
-                idle_work_version: Arc::new(AtomicU64::new(u64::MAX)),
+                cached_has_work: Arc::new(AtomicU64::new(u64::MAX)),
                 leaders: leaders.clone(),
                 view: parts.view.clone(),
                 region_mismatches: RegionMismatchLog::default(),
@@ -364,14 +364,14 @@ impl MetaHandle {
 
     /// Returns `true` if there is any work item. This is cheap enough to call for every send.
     pub(crate) fn has_work(&self) -> Result<bool, ServiceError> {
-        let version = self.notifiers.work_version.load(Ordering::Acquire);
-        if self.idle_work_version.load(Ordering::Relaxed) == version {
-            return Ok(false);
+        let version = self.notifiers.state_version.load(Ordering::Acquire);
+        let cached = self.cached_has_work.load(Ordering::Relaxed);
+        if cached >> 1 == version {
+            return Ok(cached & 1 == 1);
         }
         let has_work = !self.work(None, 1)?.is_empty();
-        if !has_work {
-            self.idle_work_version.store(version, Ordering::Relaxed);
-        }
+        self.cached_has_work
+            .store(version << 1 | u64::from(has_work), Ordering::Relaxed);
         Ok(has_work)
     }
 
