@@ -31,8 +31,6 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const PAUSE: Duration = Duration::from_millis(50);
 /// Time for which this node must have watched a silent member before it acts on the silence.
 const CONFIRMATION: Duration = Duration::from_secs(2);
-/// Maximum time for which the first plan of a cluster waits for members that are still starting.
-const FIRST_PLAN_WAIT: Duration = Duration::from_secs(10);
 
 pub(crate) struct Rebalancer {
     pub(crate) meta: MetaHandle,
@@ -50,10 +48,10 @@ impl Rebalancer {
 
     async fn rebalance(&self) {
         let mut membership = self.members.membership.clone();
-        let (mut down_since, started_at) = (BTreeMap::new(), Instant::now());
+        let mut down_since = BTreeMap::new();
         loop {
             match self.meta.group.can_serve_locally() {
-                true => self.round(&mut down_since, started_at).await,
+                true => self.round(&mut down_since).await,
                 false => down_since.clear(),
             }
             tokio::select! {
@@ -63,22 +61,13 @@ impl Rebalancer {
         }
     }
 
-    async fn round(&self, down_since: &mut BTreeMap<NodeId, Instant>, started_at: Instant) {
+    async fn round(&self, down_since: &mut BTreeMap<NodeId, Instant>) {
         let (mut membership, members) = (self.members.membership.get(), self.members.observed());
         if let Some(zones) = changed_zones(&membership, &members) {
             propose(&self.meta, zones).await;
             return;
         }
         let mut observed = observe(&self.members, &members, self.options);
-        // A plan without these members would give their shards to other leaders. A queue that was
-        // created before the correction could then end up with one leader for all of its partitions.
-        let mut groups = membership.placement.groups.iter();
-        if started_at.elapsed() < FIRST_PLAN_WAIT
-            && groups.all(|it| it.leader.is_none())
-            && observed.nodes.values().any(|it| !it.is_up)
-        {
-            return;
-        }
         observed.meta_leader = Some(self.members.node_id());
         confirm_silence(&mut observed, down_since);
         // A move could put both ends of a cut link into one group, or make a slow node necessary for

@@ -20,12 +20,14 @@ fn load_of(group: usize) -> usize {
 
 impl Layout {
     /// Chooses a leader for each group whose preferred leader is missing or can no longer lead.
+    ///
+    /// The first plan of a cluster includes the members that are still starting. Otherwise a later
+    /// plan would reassign their share, and the first queues could end up with a single leader.
     pub(super) fn assign_leaders(&mut self) {
+        let is_first_plan = self.groups.iter().all(|group| group.leader.is_none());
+        let can_lead = |node: usize| self.nodes[node].is_usable() && !self.nodes[node].is_standby;
         for group in &mut self.groups {
-            group.leader = group.leader.filter(|leader| {
-                let node = &self.nodes[*leader];
-                group.target.contains(leader) && node.is_usable() && !node.is_standby
-            });
+            group.leader = (group.leader).filter(|it| group.target.contains(it) && can_lead(*it));
         }
         let mut loads = self.leader_loads(GENERATIONS - 1);
         for (index, group) in self.groups.iter_mut().enumerate() {
@@ -33,7 +35,10 @@ impl Layout {
                 continue;
             }
             let voters = group.target.iter().copied();
-            let voters = voters.filter(|node| self.nodes[*node].is_healthy());
+            let voters = voters.filter(|node| match is_first_plan && index != META {
+                true => can_lead(*node),
+                false => self.nodes[*node].is_healthy(),
+            });
             group.leader = voters.min_by_key(|node| {
                 let leads = index == META && self.meta_leader == Some(*node);
                 (!leads, !group.replicas.contains(node), loads[*node])

@@ -37,6 +37,21 @@ fn leaders_are_even_at_every_size() {
 }
 
 #[test]
+fn a_member_that_starts_late_does_not_change_the_leaders() {
+    let leaders = |it: &Cluster| Vec::from_iter(it.placement().shards().map(|(_, it)| it.leader));
+    for late in 0..3 {
+        let mut cluster = Cluster::new(ReplicationFactor::Three, 8, "...");
+        cluster.silence(late, 20_000);
+        cluster.step();
+        let first = leaders(&cluster);
+        assert!(cluster.leader_count(late) >= 2, "{first:?}");
+        cluster.silence(late, 0);
+        cluster.converge();
+        assert_eq!(leaders(&cluster), first);
+    }
+}
+
+#[test]
 fn an_existing_backlog_spreads_over_new_nodes() {
     let backlogs: [&[u64]; 4] = [
         &[9; 8],
