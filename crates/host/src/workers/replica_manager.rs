@@ -53,7 +53,6 @@ type Deletions = BTreeMap<ShardId, Deletion>;
 impl ReplicaManager {
     /// Runs until shutdown. A replica is never left half started or half stopped.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        self.parts.transport.halve_heartbeats();
         for replica in self.shards.replicas() {
             self.spawn_carriers(replica);
         }

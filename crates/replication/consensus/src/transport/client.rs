@@ -24,6 +24,7 @@ use super::higher_vote::Link;
 use super::learners::{Learners, SentHeartbeat};
 use super::snapshot_throttle::SendPermit;
 use super::tenure::Tenure;
+use super::ticker::{TICKS_PER_HEARTBEAT, heartbeat_grace};
 use super::{RaftTransport, append, heartbeat, messages, snapshot};
 use crate::entry_log::Holds;
 use crate::options::ApplyOn;
@@ -181,7 +182,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         if self.tenure.is_paused() {
             return Err(NetworkError::from_string("the leader has given up").into());
         }
-        let interval = self.heartbeat_interval * self.transport.registry.intervals_per_heartbeat();
+        let interval = self.heartbeat_interval * TICKS_PER_HEARTBEAT;
         let sent = SentHeartbeat::new(&request, Instant::now());
         if self.learners.is_redundant(self.node, sent, interval) {
             // openraft ignores a failed heartbeat, whereas a success would count as a response.
@@ -189,10 +190,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         }
         let message = messages::heartbeat(self.group, &request);
         let transport = Arc::clone(&self.transport);
-        // Unless heartbeats are halved, the timeout is shorter than their interval, so that a slow
-        // disk on the follower does not delay the next one.
-        let grace = transport.registry.heartbeat_grace(self.heartbeat_interval);
-        let timeout = self.heartbeat_interval * 9 / 10 + grace;
+        let timeout = self.heartbeat_interval * 9 / 10 + heartbeat_grace(self.heartbeat_interval);
         let result = heartbeat::send(transport, self.node, message, timeout).await?;
         if result.is_ok() {
             self.learners.record_ack(self.node, sent);

@@ -104,13 +104,6 @@ impl RaftTransport {
         flag.store(is_paused, Ordering::Relaxed);
     }
 
-    /// Makes leaders skip every second heartbeat, unless they need it to keep their lease. Heartbeats
-    /// account for most of the CPU time of an idle node.
-    pub fn halve_heartbeats(&self) {
-        let flag = &self.registry.are_heartbeats_halved;
-        flag.store(true, Ordering::Relaxed);
-    }
-
     /// Makes this node wait longer before it starts an election, so that another member wins if it
     /// can. The node still campaigns, because it may have the only complete log.
     pub fn delay_campaigns(&self, is_delayed: bool) {

@@ -37,8 +37,6 @@ pub(crate) struct Registry {
     pub(super) snapshots: SnapshotMetrics,
     /// See [`RaftTransport::pause_shards`](super::RaftTransport::pause_shards).
     pub(super) are_shards_paused: AtomicBool,
-    /// See [`RaftTransport::halve_heartbeats`](super::RaftTransport::halve_heartbeats).
-    pub(super) are_heartbeats_halved: AtomicBool,
     pub(super) gate: OnceLock<Box<dyn LeaderGate>>,
 }
 
@@ -135,17 +133,6 @@ impl Registry {
             )),
             _ => Ok(()),
         }
-    }
-
-    /// Returns the number of heartbeat intervals between two regular heartbeats.
-    pub(super) fn intervals_per_heartbeat(&self) -> u32 {
-        1 + u32::from(self.are_heartbeats_halved.load(Ordering::Relaxed))
-    }
-
-    /// Returns the additional time for which a leader waits for its followers. If heartbeats are
-    /// halved, a single late response would otherwise count as the loss of the quorum.
-    pub(super) fn heartbeat_grace(&self, interval: Duration) -> Duration {
-        2 * interval * (self.intervals_per_heartbeat() - 1)
     }
 
     /// Returns all registered groups for the heartbeat ticker. Returns `None` if there are none, in

@@ -19,7 +19,17 @@ use super::contacts::Contacts;
 use super::registry::{Registry, RunningGroup};
 use super::tenure::{Sample, gives_up, may_send_heartbeats, usable_lease};
 
-/// Triggers heartbeats every `period` until no groups are registered.
+/// A leader sends a heartbeat at every second tick, and in between only to keep its lease, because
+/// heartbeats account for most of the CPU time of an idle node.
+pub(super) const TICKS_PER_HEARTBEAT: u32 = 2;
+
+/// Returns the additional time for which a leader waits for its followers, so that a single late
+/// response does not count as the loss of the quorum.
+pub(super) fn heartbeat_grace(period: Duration) -> Duration {
+    period * TICKS_PER_HEARTBEAT
+}
+
+/// Ticks every `period` until no groups are registered.
 pub(super) async fn run(registry: Weak<Registry>, period: Duration) {
     let mut ticks = interval(period);
     // After a stall, a single heartbeat is enough. There is no need to catch up on missed ticks.
@@ -32,14 +42,9 @@ pub(super) async fn run(registry: Weak<Registry>, period: Duration) {
         let Some(groups) = registry.ticker_groups() else {
             return;
         };
-        let is_regular = tick.is_multiple_of(registry.intervals_per_heartbeat().into());
+        let is_regular = tick.is_multiple_of(TICKS_PER_HEARTBEAT.into());
         for group in groups {
-            if observe(
-                &group,
-                &registry,
-                registry.heartbeat_grace(period),
-                is_regular,
-            ) {
+            if observe(&group, &registry, heartbeat_grace(period), is_regular) {
                 trigger_heartbeat(&group);
             }
         }
