@@ -20,8 +20,8 @@ pub struct RestorePlan {
     pub feature_level: u32,
     /// Number of shards that the original cluster was bootstrapped with.
     pub shard_count: u16,
-    /// Number of shards that it added later, or `None` if the backup needs no placement.
-    pub added_shard_count: Option<u16>,
+    /// Number of shards that it added later.
+    pub added_shard_count: u16,
     pub bytes: u64,
     pub metadata_bytes: u64,
     /// The names of the master keys that the backup needs.
@@ -33,8 +33,7 @@ pub struct RestorePlan {
 
 impl RestorePlan {
     pub(super) fn total_shard_count(&self) -> u16 {
-        self.shard_count
-            .saturating_add(self.added_shard_count.unwrap_or(0))
+        self.shard_count.saturating_add(self.added_shard_count)
     }
 }
 
@@ -69,7 +68,7 @@ impl Backups {
             let reason = format!("the shards have not reached feature level {needed} yet");
             return Err(BackupError::Unavailable(reason));
         } else if plan.shard_count != shard_count {
-            let initially = if plan.added_shard_count.is_some() {
+            let initially = if plan.added_shard_count > 0 {
                 " from its bootstrap"
             } else {
                 ""
@@ -79,7 +78,7 @@ impl Backups {
                  new cluster with --shards {0}",
                 plan.shard_count
             )
-        } else if plan.added_shard_count > Some(0) && plan.total_shard_count() > SHARDS_MAX {
+        } else if plan.added_shard_count > 0 && plan.total_shard_count() > SHARDS_MAX {
             format!("the backup has more than {SHARDS_MAX} shards")
         } else if plan.metadata_bytes > RESTORED_BYTES_MAX {
             let limit_mib = RESTORED_BYTES_MAX >> 20;

@@ -18,9 +18,6 @@ use squorum_node::error::unexpected_outcome;
 impl Backups {
     /// Gives the cluster the shards that the backup needs.
     pub(super) async fn grow_for(&self, plan: &RestorePlan) -> Result<(), BackupError> {
-        if plan.added_shard_count.is_none() {
-            return Ok(());
-        }
         let membership = self.gateway.cluster.membership.get();
         let first = membership.placement.shard_count();
         if first >= plan.total_shard_count() {

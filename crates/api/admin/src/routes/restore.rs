@@ -105,7 +105,7 @@ fn plan(backup: BackupDescription) -> Option<RestorePlan> {
         backup: Some(backup.id).filter(is_valid)?,
         feature_level: backup.feature_level,
         shard_count: backup.shards,
-        added_shard_count: backup.added_shards,
+        added_shard_count: backup.added_shards.unwrap_or(0),
         bytes: backup.bytes,
         metadata_bytes: backup.metadata_bytes,
         master_keys: backup.master_keys,

@@ -214,7 +214,7 @@ fn plan(backup: &Backup) -> RestorePlan {
         backup: backup.id.clone(),
         feature_level: manifest.feature_level,
         shard_count: outline.cluster.shard_count,
-        added_shard_count: (outline.needs_placement()).then_some(outline.cluster.added_shard_count),
+        added_shard_count: outline.cluster.added_shard_count,
         bytes: manifest::bytes(manifest),
         metadata_bytes: backup.chunks[0].iter().map(|it| it.len() as u64).sum(),
         master_keys: outline.keys.names.iter().cloned().collect(),
