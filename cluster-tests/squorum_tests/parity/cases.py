@@ -20,7 +20,7 @@ GHOST_IN_QUERY = "The specified queue does not exist for this wsdl version."
 @dataclass(frozen=True)
 class Case:
     """`error` is the shape; None means that the call succeeds and answers exactly `members`.
-    `text` may end in "…". With `entry`, it is the call's only entry that fails."""
+    With `entry`, it is the call's only entry that fails."""
 
     name: str
     action: str

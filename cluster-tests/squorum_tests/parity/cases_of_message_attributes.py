@@ -1,7 +1,9 @@
 """Rows on attributes of messages. See `cases.py`. Recorded texts are those that AWS's own tests of
 emulators expect, `behavioral/sqs` of github.com/aws/aws-emulator-evaluation-suite."""
 
-VALUE = "InvalidParameterValueException"
+from .cases_of_messages import send
+from .rows import VALUE
+
 ILLEGAL = (
     "Invalid characters found. Valid unicode characters are #x9 | #xA | #xD | #x20 to #xD7FF | #xE000 "
     "to #xFFFD | #x10000 to #x10FFFF"
@@ -22,22 +24,13 @@ CHARACTER = (
 TEXT = {"DataType": "String", "StringValue": "x"}
 
 
-def _send(name: str, parameter: str, attributes: dict, **more) -> dict:
-    return {
-        "name": f"SendMessage: {name}",
-        "action": "SendMessage",
-        "arguments": {"QueueUrl": "<url>", "MessageBody": "body", parameter: attributes},
-        **more,
-    }
-
-
 def _row(name: str, attributes: dict, **more) -> dict:
     """A message that is refused for its attributes."""
-    return _send(name, "MessageAttributes", attributes, **{"error": VALUE, **more})
+    return send(name, MessageAttributes=attributes, **{"error": VALUE, **more})
 
 
 def _system(name: str, attributes: dict, **more) -> dict:
-    return _send(name, "MessageSystemAttributes", attributes, **more)
+    return send(name, MessageSystemAttributes=attributes, **more)
 
 
 MESSAGE_ATTRIBUTE_CASES: list[dict] = [
@@ -141,19 +134,12 @@ MESSAGE_ATTRIBUTE_CASES: list[dict] = [
         _row(
             f"attribute name {label}",
             {name: TEXT},
-            text=RESERVED,
-            facts=("limit.message-attributes",),
-        )
-        for label, name in (("of AWS", "aws.x"), ("of Amazon", "Amazon.x"))
-    ),
-    *(
-        _row(
-            f"attribute name {label}",
-            {name: TEXT},
             text=text,
             facts=("limit.message-attributes",),
         )
         for label, name, text in (
+            ("of AWS", "aws.x", RESERVED),
+            ("of Amazon", "Amazon.x", RESERVED),
             ("with a dot in front", ".a", NAME.format("begin with character '.'")),
             ("with a dot at its end", "a.", NAME.format("end with character '.'")),
             ("with two dots", "a..b", NAME.format("have successive '.' characters")),

@@ -1,5 +1,9 @@
 """Rows on messages, batches and receipt handles. See `cases.py`."""
 
+from functools import partial
+
+from .rows import MISSING, VALUE, row
+
 BAD_IDS = (
     ("empty", ""),
     ("with a space", "a b"),
@@ -17,16 +21,15 @@ ENTRY_ID = (
     "A batch entry id can only contain alphanumeric characters, hyphens and underscores. It can be "
     "at most 80 letters long."
 )
-VALUE = "InvalidParameterValueException"
 MIB = 1_048_576
 
 
-def _send(name: str, queue: str = "<url>", **more) -> dict:
-    """Arguments in upper case are SendMessage's, the others are the row's."""
-    arguments = {"QueueUrl": queue, "MessageBody": "body"}
-    arguments |= {key: value for key, value in more.items() if key[0].isupper()}
-    row = {key: value for key, value in more.items() if not key[0].isupper()}
-    return {"name": f"SendMessage: {name}", "action": "SendMessage", "arguments": arguments, **row}
+_delete = partial(row, "DeleteMessage", QueueUrl="<url>")
+_change = partial(row, "ChangeMessageVisibility", QueueUrl="<url>", VisibilityTimeout=1)
+
+
+def send(name: str, queue: str = "<url>", **more) -> dict:
+    return row("SendMessage", name, QueueUrl=queue, **{"MessageBody": "body", **more})
 
 
 def _bad_id(parameter: str, value: str) -> str:
@@ -37,12 +40,7 @@ def _bad_id(parameter: str, value: str) -> str:
 
 
 def _batch(name: str, entries: list[dict], queue: str = "<url>", **more) -> dict:
-    return {
-        "name": f"SendMessageBatch: {name}",
-        "action": "SendMessageBatch",
-        "arguments": {"QueueUrl": queue, "Entries": entries},
-        **more,
-    }
+    return row("SendMessageBatch", name, QueueUrl=queue, Entries=entries, **more)
 
 
 def _entry(**more) -> dict:
@@ -50,80 +48,49 @@ def _entry(**more) -> dict:
 
 
 def _receive(name: str, queue: str = "<url>", /, **more) -> dict:
-    arguments = {key: value for key, value in more.items() if key[0].isupper()}
-    row = {key: value for key, value in more.items() if not key[0].isupper()}
-    arguments = {"QueueUrl": queue, **arguments}
-    return {
-        "name": f"ReceiveMessage: {name}",
-        "action": "ReceiveMessage",
-        "arguments": arguments,
-        **row,
-    }
+    return row("ReceiveMessage", name, QueueUrl=queue, **more)
 
 
 def _handles(label: str, handle: str, **more) -> list[dict]:
     """A handle in the two actions that take one."""
-    return [
-        {
-            "name": f"DeleteMessage: {label}",
-            "action": "DeleteMessage",
-            "arguments": {"QueueUrl": "<url>", "ReceiptHandle": handle},
-            **more,
-        },
-        {
-            "name": f"ChangeMessageVisibility: {label}",
-            "action": "ChangeMessageVisibility",
-            "arguments": {"QueueUrl": "<url>", "ReceiptHandle": handle, "VisibilityTimeout": 1},
-            **more,
-        },
-    ]
+    return [make(label, ReceiptHandle=handle, **more) for make in (_delete, _change)]
 
 
 def _whole_batches(action: str, entry: dict) -> list[dict]:
     """What refuses a batch as a whole, alike for the three actions."""
-
-    def row(name: str, entries: list[dict], error: str, text: str, **more) -> dict:
-        return {
-            "name": f"{action}: {name}",
-            "action": action,
-            "arguments": {"QueueUrl": "<url>", "Entries": entries},
-            "error": error,
-            "text": text,
-            **more,
-        }
+    batch = partial(row, action, QueueUrl="<url>")
+    empty = (
+        "EmptyBatchRequest",
+        f"There should be at least one {action}RequestEntry in the request.",
+    )
 
     def of(*ids: str) -> list[dict]:
         return [{**entry, "Id": i} for i in ids]
 
     return [
-        row(
-            "no entries",
-            [],
-            "EmptyBatchRequest",
-            f"There should be at least one {action}RequestEntry in the request.",
-        ),
+        batch("no entries", *empty, Entries=[]),
         *(
-            row(
+            batch(
                 f"{count} entries",
-                of(*(str(number) for number in range(count))),
                 "TooManyEntriesInBatchRequest",
                 f"Maximum number of entries per request are 10. You have sent {count}.",
+                Entries=of(*(str(number) for number in range(count))),
                 facts=("error.too-many-entries", "limit.batch-size"),
             )
             for count in (20, 500)
         ),
-        row(
+        batch(
             "an id twice",
-            of("id_0", "id_1", "id_1"),
             "BatchEntryIdsNotDistinct",
             "Id id_1 repeated.",
+            Entries=of("id_0", "id_1", "id_1"),
         ),
         *(
-            row(
+            batch(
                 f"id {label}",
-                of(bad),
                 "InvalidBatchEntryId",
                 ENTRY_ID,
+                Entries=of(bad),
                 facts=("error.invalid-batch-entry-id", "limit.batch-ids"),
             )
             for label, bad in (
@@ -136,29 +103,20 @@ def _whole_batches(action: str, entry: dict) -> list[dict]:
                 ("with an umlaut", "ü"),
             )
         ),
-        {
-            **row(
-                "entries left out",
-                [],
-                "EmptyBatchRequest",
-                f"There should be at least one {action}RequestEntry in the request.",
-                source="belief",
-            ),
-            "arguments": {"QueueUrl": "<url>"},
-        },
+        batch("entries left out", *empty, source="belief"),
     ]
 
 
 MESSAGE_CASES: list[dict] = [
-    _send(
+    send(
         "empty body",
         MessageBody="",
-        error="MissingRequiredParameterException",
+        error=MISSING,
         text="The request must contain the parameter MessageBody.",
         facts=("wire.missing-parameter", "limit.message-size"),
     ),
     *(
-        _send(
+        send(
             f"illegal character{label}",
             MessageBody=f"a{character}b",
             error="InvalidMessageContents",
@@ -175,7 +133,7 @@ MESSAGE_CASES: list[dict] = [
             (" FFFF", "\uffff"),
         )
     ),
-    _send(
+    send(
         "1 MiB and a byte",
         MessageBody="x" * (MIB + 1),
         error=VALUE,
@@ -183,7 +141,7 @@ MESSAGE_CASES: list[dict] = [
         "bytes.",
         facts=("error.message-too-long", "limit.message-size"),
     ),
-    _send(
+    send(
         "too long for its queue",
         "<small>",
         MessageBody="x" * 1025,
@@ -191,21 +149,21 @@ MESSAGE_CASES: list[dict] = [
         text="One or more parameters are invalid. Reason: Message must be shorter than 1024 bytes.",
         facts=("error.message-too-long",),
     ),
-    _send(
+    send(
         "as long as its queue takes",
         "<small>",
         MessageBody="x" * 1024,
         members=frozenset({"MessageId", "MD5OfMessageBody"}),
         facts=("error.message-too-long",),
     ),
-    _send(
+    send(
         "1 MiB",
         MessageBody="x" * MIB,
         members=frozenset({"MessageId", "MD5OfMessageBody"}),
         facts=("limit.message-size",),
     ),
     *(
-        _send(
+        send(
             f"delay of {seconds} seconds",
             DelaySeconds=seconds,
             error=VALUE,
@@ -215,7 +173,7 @@ MESSAGE_CASES: list[dict] = [
         )
         for seconds in (-1, 901)
     ),
-    _send(
+    send(
         "delay on a FIFO queue",
         "<fifo>",
         MessageGroupId="g",
@@ -224,7 +182,7 @@ MESSAGE_CASES: list[dict] = [
         text=f"Value 2 for parameter DelaySeconds is invalid. Reason: {QUEUE_TYPE}",
         facts=("error.fifo-delay",),
     ),
-    _send(
+    send(
         "delay of 0 on a FIFO queue",
         "<fifo>",
         MessageGroupId="g",
@@ -232,21 +190,21 @@ MESSAGE_CASES: list[dict] = [
         members=frozenset({"MessageId", "MD5OfMessageBody", "SequenceNumber"}),
         facts=("error.fifo-delay",),
     ),
-    _send(
+    send(
         "no group on a FIFO queue",
         "<fifo>",
-        error="MissingRequiredParameterException",
+        error=MISSING,
         text="The request must contain the parameter MessageGroupId.",
         facts=("error.missing-fifo-ids",),
     ),
-    _send(
+    send(
         "no group and no deduplication",
         "<plain_fifo>",
-        error="MissingRequiredParameterException",
+        error=MISSING,
         text="The request must contain the parameter MessageGroupId.",
         facts=("error.missing-fifo-ids",),
     ),
-    _send(
+    send(
         "no deduplication",
         "<plain_fifo>",
         MessageGroupId="g",
@@ -255,7 +213,7 @@ MESSAGE_CASES: list[dict] = [
         facts=("error.missing-fifo-ids",),
     ),
     *(
-        _send(
+        send(
             f"group {label} on {queue}",
             queue,
             MessageGroupId=group,
@@ -267,7 +225,7 @@ MESSAGE_CASES: list[dict] = [
         for label, group in BAD_IDS
     ),
     *(
-        _send(
+        send(
             f"deduplication {label}",
             "<fifo>",
             MessageGroupId="g",
@@ -278,7 +236,7 @@ MESSAGE_CASES: list[dict] = [
         )
         for label, bad in BAD_IDS
     ),
-    _send(
+    send(
         "deduplication on a standard queue",
         MessageDeduplicationId="d",
         error=VALUE,
@@ -297,7 +255,7 @@ MESSAGE_CASES: list[dict] = [
     _batch(
         "no body",
         [{"Id": "a"}],
-        error="MissingRequiredParameterException",
+        error=MISSING,
         text="The request must contain the parameter SendMessageBatchRequestEntry.1.MessageBody.",
         source="belief",
     ),
@@ -427,13 +385,13 @@ MESSAGE_CASES: list[dict] = [
         for label, bad in BAD_IDS
     ),
     *(
-        row
+        case
         for label, handle in (
             ("garbage", "garbage"),
             ("garbage of 1000 letters", "x" * 1000),
             ("garbage that looks like a handle", "AQEB" * 20),
         )
-        for row in _handles(
+        for case in _handles(
             label,
             handle,
             error="ReceiptHandleIsInvalid",
@@ -442,13 +400,13 @@ MESSAGE_CASES: list[dict] = [
         )
     ),
     *(
-        row
+        case
         for label, handle, source in (
             ("garbage with a hyphen", "not-a-handle", "recorded"),
             ("garbage with a space", "a b", "belief"),
             ("garbage with an umlaut", "ü", "belief"),
         )
-        for row in _handles(
+        for case in _handles(
             label,
             handle,
             error="ReceiptHandleIsInvalid",
@@ -464,54 +422,37 @@ MESSAGE_CASES: list[dict] = [
         text='The receipt handle "<foreign_handle>" is not valid for this queue.',
         facts=("error.receipt-handle-invalid",),
     ),
-    {
-        "name": "DeleteMessage: deleted already",
-        "action": "DeleteMessage",
-        "arguments": {"QueueUrl": "<url>", "ReceiptHandle": "<deleted_handle>"},
-        "facts": ("handle.delete-again",),
-    },
-    {
-        "name": "ChangeMessageVisibility: deleted",
-        "action": "ChangeMessageVisibility",
-        "arguments": {
-            "QueueUrl": "<url>",
-            "ReceiptHandle": "<deleted_handle>",
-            "VisibilityTimeout": 1,
-        },
-        "error": VALUE,
-        "text": f"Value <deleted_handle> for parameter ReceiptHandle is invalid. Reason: "
-        f"{NOT_AVAILABLE}",
-        "facts": ("error.change-of-deleted", "visibility.change-after-expiry"),
-    },
+    _delete("deleted already", ReceiptHandle="<deleted_handle>", facts=("handle.delete-again",)),
+    _change(
+        "deleted",
+        VALUE,
+        f"Value <deleted_handle> for parameter ReceiptHandle is invalid. Reason: {NOT_AVAILABLE}",
+        ReceiptHandle="<deleted_handle>",
+        facts=("error.change-of-deleted", "visibility.change-after-expiry"),
+    ),
     *(
-        {
-            "name": f"ChangeMessageVisibility: {seconds} seconds",
-            "action": "ChangeMessageVisibility",
-            "arguments": {
-                "QueueUrl": "<url>",
-                "ReceiptHandle": "<handle>",
-                "VisibilityTimeout": seconds,
-            },
-            "error": VALUE,
-            "text": f"Value {seconds} for parameter VisibilityTimeout is invalid. Reason: "
+        _change(
+            f"{seconds} seconds",
+            VALUE,
+            f"Value {seconds} for parameter VisibilityTimeout is invalid. Reason: "
             "VisibilityTimeout must be an integer between 0 and 43200.",
-            "facts": ("limit.visibility",),
-        }
+            ReceiptHandle="<handle>",
+            VisibilityTimeout=seconds,
+            facts=("limit.visibility",),
+        )
         for seconds in (-1, 43_201)
     ),
     *(
-        {
-            "name": f"{action}: garbage",
-            "action": action,
-            "arguments": {
-                "QueueUrl": "<url>",
-                "Entries": [{"Id": "a", "ReceiptHandle": "garbage", **more}],
-            },
-            "error": "ReceiptHandleIsInvalid",
-            "text": 'The input receipt handle "garbage" is not a valid receipt handle.',
-            "entry": True,
-            "facts": ("batch.results", "error.receipt-handle-invalid"),
-        }
+        row(
+            action,
+            "garbage",
+            "ReceiptHandleIsInvalid",
+            'The input receipt handle "garbage" is not a valid receipt handle.',
+            QueueUrl="<url>",
+            Entries=[{"Id": "a", "ReceiptHandle": "garbage", **more}],
+            entry=True,
+            facts=("batch.results", "error.receipt-handle-invalid"),
+        )
         for action, more in (
             ("DeleteMessageBatch", {}),
             ("ChangeMessageVisibilityBatch", {"VisibilityTimeout": 1}),

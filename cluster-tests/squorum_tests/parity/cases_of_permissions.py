@@ -1,6 +1,9 @@
 """Rows on permissions. See `cases.py`."""
 
-VALUE, MISSING = "InvalidParameterValueException", "MissingRequiredParameterException"
+from functools import partial
+
+from .rows import ABSENT, MISSING, VALUE, row
+
 LABEL_RULE = "Can only include alphanumeric characters, hyphens, or underscores. 1 to 80 in length."
 OWNERS_ACTIONS = (
     "AddPermission",
@@ -28,34 +31,18 @@ EIGHT_ACTIONS = [
 ]
 
 
-def _add(name: str, error: str, text: str, given: dict, **more) -> dict:
-    """`given` are arguments that differ from what is right."""
-    more.setdefault("source", "belief")
-    right = {
-        "QueueUrl": "<url>",
-        "Label": "l",
-        "AWSAccountIds": ["<account>"],
-        "Actions": ["SendMessage"],
-    }
-    return {
-        "name": f"AddPermission: {name}",
-        "action": "AddPermission",
-        "arguments": {**right, **given},
-        "error": error,
-        "text": text,
-        **more,
-    }
+_add = partial(
+    row,
+    "AddPermission",
+    QueueUrl="<url>",
+    Label="l",
+    AWSAccountIds=["<account>"],
+    Actions=["SendMessage"],
+    source="belief",
+)
 
 
-def _remove(name: str, label: str, error: str, text: str, queue: str = "<url>", **more) -> dict:
-    return {
-        "name": f"RemovePermission: {name}",
-        "action": "RemovePermission",
-        "arguments": {"QueueUrl": queue, "Label": label},
-        "error": error,
-        "text": text,
-        **more,
-    }
+_remove = partial(row, "RemovePermission", QueueUrl="<url>")
 
 
 def _labels() -> list[dict]:
@@ -70,15 +57,13 @@ def _labels() -> list[dict]:
         text = f"Value {label} for parameter Label is invalid. Reason: {LABEL_RULE}"
         more: dict = {"source": "belief", "facts": ("limit.permission-label",)}
         rows += [
-            _add(f"label {name}", VALUE, text, {"Label": label}, **more),
-            _remove(f"label {name}", label, VALUE, text, **more),
+            make(f"label {name}", VALUE, text, Label=label, **more) for make in (_add, _remove)
         ]
-    text = "The request must contain the parameter Label."
-    return [
-        *rows,
-        _add("empty label", MISSING, text, {"Label": ""}),
-        _remove("empty label", "", MISSING, text, source="belief"),
-    ]
+    text = ABSENT.format("Label")
+    empty = (
+        make("empty label", MISSING, text, Label="", source="belief") for make in (_add, _remove)
+    )
+    return [*rows, *empty]
 
 
 PERMISSION_CASES: list[dict] = [
@@ -87,23 +72,24 @@ PERMISSION_CASES: list[dict] = [
         "label is there",
         VALUE,
         "Value known for parameter Label is invalid. Reason: Already exists.",
-        {"QueueUrl": "<labelled>", "Label": "known"},
+        QueueUrl="<labelled>",
+        Label="known",
         source="recorded",
         facts=("error.permission-labels",),
     ),
     _remove(
         "no such label",
-        "nobody",
         VALUE,
         "Value nobody for parameter Label is invalid. Reason: can't find label.",
+        Label="nobody",
         facts=("error.permission-labels",),
     ),
     _remove(
         "no such label among others",
-        "nobody",
         VALUE,
         "Value nobody for parameter Label is invalid. Reason: can't find label on existing policy.",
-        "<labelled>",
+        QueueUrl="<labelled>",
+        Label="nobody",
         facts=("error.permission-labels",),
     ),
     *(
@@ -111,7 +97,7 @@ PERMISSION_CASES: list[dict] = [
             label,
             VALUE,
             f"Value [{shown}] for parameter PrincipalId is invalid. Reason: Unable to verify.",
-            {"AWSAccountIds": accounts},
+            AWSAccountIds=accounts,
         )
         for label, accounts, shown in (
             ("no accounts", [], ""),
@@ -123,21 +109,16 @@ PERMISSION_CASES: list[dict] = [
         "51 accounts",
         "OverLimit",
         "51 Principals were found, maximum allowed is 50. ",
-        {"AWSAccountIds": [f"{number:012}" for number in range(51)]},
+        AWSAccountIds=[f"{number:012}" for number in range(51)],
         facts=("limit.policy",),
     ),
-    _add(
-        "no actions",
-        MISSING,
-        "The request must contain the parameter Actions.",
-        {"Actions": []},
-    ),
+    _add("no actions", MISSING, ABSENT.format("Actions"), Actions=[]),
     *(
         _add(
             label,
             "OverLimit",
             "8 Actions were found, maximum allowed is 7. ",
-            {"Actions": actions},
+            Actions=actions,
             source="recorded",
             facts=("limit.policy",),
         )
@@ -152,7 +133,7 @@ PERMISSION_CASES: list[dict] = [
             VALUE,
             f"Value SQS:{action} for parameter ActionName is invalid. Reason: Please refer to the "
             "appropriate WSDL for a list of valid actions.",
-            {"Actions": ["SendMessage", action]},
+            Actions=["SendMessage", action],
             source="recorded" if action == "Fly" else "belief",
         )
         for action in ("Fly", "sendMessage", "SQS:SendMessage", "SendMessageBatch")
@@ -163,7 +144,7 @@ PERMISSION_CASES: list[dict] = [
             VALUE,
             f"Value SQS:{action} for parameter ActionName is invalid. Reason: Only the queue owner "
             "is allowed to invoke this action.",
-            {"Actions": [action]},
+            Actions=[action],
             facts=("permission.owner-only",),
         )
         for action in OWNERS_ACTIONS

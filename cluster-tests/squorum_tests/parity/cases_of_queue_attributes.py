@@ -1,8 +1,10 @@
 """Rows on attributes of queues, policies included. See `cases.py`."""
 
 import json
+from functools import partial
 
 from .cases_of_queues import create
+from .rows import ABSENT, MISSING, row
 
 ENCRYPTIONS = (
     "You can use one type of server-side encryption (SSE) at one time. You can either enable KMS "
@@ -29,16 +31,20 @@ WRONG_OF_FIFO = {
     "DeduplicationScope": ("group", ""),
     "FifoThroughputLimit": ("perqueue",),
 }
+NO_ATTRIBUTES: dict = {
+    "QueueUrl": "<url>",
+    "error": MISSING,
+    "text": ABSENT.format("Attribute.Name"),
+    "facts": ("wire.missing-parameter",),
+}
 READ_ONLY = ("All", "QueueArn", "CreatedTimestamp", "ApproximateNumberOfMessages")
 
 
+_get = partial(row, "GetQueueAttributes", QueueUrl="<url>")
+
+
 def _set(name: str, queue: str, attributes: dict, **more) -> dict:
-    return {
-        "name": f"SetQueueAttributes: {name}",
-        "action": "SetQueueAttributes",
-        "arguments": {"QueueUrl": queue, "Attributes": attributes},
-        **more,
-    }
+    return row("SetQueueAttributes", name, QueueUrl=queue, Attributes=attributes, **more)
 
 
 def _on_both(name: str, queue: tuple[str, str], attributes: dict, **more) -> list[dict]:
@@ -96,7 +102,7 @@ def _allow(name: str, policy: dict, reason: str) -> list[dict]:
 
 REDRIVE_CASES = [
     *(
-        row
+        case
         for name, policy, reason in (
             ("empty", "{}", NO_ATTRIBUTE.format("maxReceiveCount")),
             (
@@ -124,10 +130,10 @@ REDRIVE_CASES = [
                 "Dead letter target does not exist.",
             ),
         )
-        for row in _redrive(name, policy, reason, STANDARD)
+        for case in _redrive(name, policy, reason, STANDARD)
     ),
     *(
-        row
+        case
         for name, policy, reason in (
             ("no JSON", "{", "Redrive policy is not a valid JSON map."),
             (
@@ -136,7 +142,7 @@ REDRIVE_CASES = [
                 "Only following attributes are supported: [deadLetterTargetArn, maxReceiveCount].",
             ),
         )
-        for row in _redrive(name, policy, reason, STANDARD, source="belief")
+        for case in _redrive(name, policy, reason, STANDARD, source="belief")
     ),
     *_redrive(
         "target no ARN",
@@ -145,7 +151,7 @@ REDRIVE_CASES = [
         STANDARD,
     ),
     *(
-        row
+        case
         for name, place, reason in (
             (
                 "target in another region",
@@ -158,7 +164,7 @@ REDRIVE_CASES = [
                 "Dead-letter target owner should be same as the source.",
             ),
         )
-        for row in _redrive(
+        for case in _redrive(
             name,
             f'{{"deadLetterTargetArn":"arn:aws:sqs:{place}:a","maxReceiveCount":1}}',
             reason,
@@ -167,12 +173,12 @@ REDRIVE_CASES = [
         )
     ),
     *(
-        row
+        case
         for name, target, queue in (
             ("other kind of target", "<fifo_arn>", STANDARD),
             ("standard target of a FIFO queue", "<arn>", FIFO),
         )
-        for row in _redrive(
+        for case in _redrive(
             name,
             f'{{"deadLetterTargetArn":"{target}","maxReceiveCount":1}}',
             KIND,
@@ -210,13 +216,13 @@ REDRIVE_CASES = [
         "All source queue ARNs must be in the same region as the current SQS queue.",
     ),
     *(
-        row
+        case
         for name, policy, source in (
             ("unknown permission", '{"redrivePermission":"sometimes"}', "recorded"),
             ("empty", "{}", "belief"),
             ("no JSON", "{", "belief"),
         )
-        for row in _on_both(
+        for case in _on_both(
             f"redrive allow policy, {name}",
             STANDARD,
             {"RedriveAllowPolicy": policy},
@@ -238,9 +244,9 @@ QUEUE_ATTRIBUTE_CASES: list[dict] = [
         facts=("error.unknown-attribute",),
     ),
     *(
-        row
+        case
         for name in READ_ONLY
-        for row in _on_both(
+        for case in _on_both(
             f"{name}, which cannot be set",
             STANDARD,
             {name: "1"},
@@ -251,14 +257,14 @@ QUEUE_ATTRIBUTE_CASES: list[dict] = [
         )
     ),
     *(
-        row
+        case
         for label, name, value in (
             ("FifoQueue", "FifoQueue", "false"),
             ("FifoQueue that is no boolean", "FifoQueue", "x"),
             ("ContentBasedDeduplication", "ContentBasedDeduplication", "true"),
             ("ContentBasedDeduplication false", "ContentBasedDeduplication", "false"),
         )
-        for row in _on_both(
+        for case in _on_both(
             f"{label} on a standard queue",
             STANDARD,
             {name: value},
@@ -276,9 +282,9 @@ QUEUE_ATTRIBUTE_CASES: list[dict] = [
         facts=("error.unknown-attribute", "attribute.fifo-queue"),
     ),
     *(
-        row
+        case
         for name, value in (("DeduplicationScope", "queue"), ("FifoThroughputLimit", "perQueue"))
-        for row in _on_both(
+        for case in _on_both(
             f"{name} on a standard queue",
             STANDARD,
             {name: value},
@@ -313,14 +319,14 @@ QUEUE_ATTRIBUTE_CASES: list[dict] = [
         facts=("error.two-encryptions", "encryption.sse"),
     ),
     *(
-        row
+        case
         for queue, more, wrong in (
             (STANDARD, {}, WRONG),
             (FIFO, {"FifoQueue": "true"}, WRONG_OF_FIFO),
         )
         for name, values in wrong.items()
         for value in values
-        for row in _on_both(
+        for case in _on_both(
             f"{name} {value!r}",
             queue,
             {**more, name: value},
@@ -393,33 +399,15 @@ QUEUE_ATTRIBUTE_CASES: list[dict] = [
         )
         for action in ("sqs:sendmessage", "SQS:SendMessage", "sqs:*", "sqs:Send*", "*")
     ),
-    *(
-        {
-            "name": f"SetQueueAttributes: {label}",
-            "action": "SetQueueAttributes",
-            "arguments": arguments,
-            "error": "MissingRequiredParameterException",
-            "text": "The request must contain the parameter Attribute.Name.",
-            "facts": ("wire.missing-parameter",),
-        }
-        for label, arguments in (
-            ("no attributes", {"QueueUrl": "<url>"}),
-            ("empty attributes", {"QueueUrl": "<url>", "Attributes": {}}),
-        )
+    row("SetQueueAttributes", "no attributes", **NO_ATTRIBUTES),
+    row("SetQueueAttributes", "empty attributes", Attributes={}, **NO_ATTRIBUTES),
+    _get(
+        "unknown attribute",
+        NAME,
+        "Unknown Attribute Foobar.",
+        AttributeNames=["Foobar"],
+        facts=("error.unknown-attribute", "attribute.names"),
     ),
-    {
-        "name": "GetQueueAttributes: unknown attribute",
-        "action": "GetQueueAttributes",
-        "arguments": {"QueueUrl": "<url>", "AttributeNames": ["Foobar"]},
-        "error": NAME,
-        "text": "Unknown Attribute Foobar.",
-        "facts": ("error.unknown-attribute", "attribute.names"),
-    },
-    {
-        "name": "GetQueueAttributes: one",
-        "action": "GetQueueAttributes",
-        "arguments": {"QueueUrl": "<url>", "AttributeNames": ["QueueArn"]},
-        "members": frozenset({"Attributes"}),
-    },
+    _get("one", AttributeNames=["QueueArn"], members=frozenset({"Attributes"})),
     *REDRIVE_CASES,
 ]

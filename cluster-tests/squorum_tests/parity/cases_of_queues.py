@@ -1,5 +1,7 @@
 """Rows on queues: their names, lists and purges. See `cases.py`."""
 
+from .rows import VALUE, row
+
 NAME = "Can only include alphanumeric characters, hyphens, or underscores. 1 to 80 in length"
 FIFO_NAME = (
     "The name of a FIFO queue can only include alphanumeric characters, hyphens, or underscores, "
@@ -8,27 +10,12 @@ FIFO_NAME = (
 
 
 def create(name: str, queue: str, attributes: dict, **more) -> dict:
-    arguments = {"QueueName": queue, "Attributes": attributes}
-    if not attributes:
-        del arguments["Attributes"]
-    return {
-        "name": f"CreateQueue: {name}",
-        "action": "CreateQueue",
-        "arguments": arguments,
-        **more,
-    }
+    given: dict = {"Attributes": attributes} if attributes else {}
+    return row("CreateQueue", name, QueueName=queue, **given, **more)
 
 
 def _list(name: str, arguments: dict, text: str, source: str = "recorded") -> dict:
-    return {
-        "name": f"ListQueues: {name}",
-        "action": "ListQueues",
-        "arguments": arguments,
-        "error": "InvalidParameterValueException",
-        "text": text,
-        "source": source,
-        "facts": ("limit.lists",),
-    }
+    return row("ListQueues", name, VALUE, text, **arguments, source=source, facts=("limit.lists",))
 
 
 QUEUE_CASES: list[dict] = [
@@ -37,7 +24,7 @@ QUEUE_CASES: list[dict] = [
             f"name {label}",
             name,
             {},
-            error="InvalidParameterValueException",
+            error=VALUE,
             text=NAME,
             facts=("error.queue-name-invalid", "limit.queue-name"),
         )
@@ -54,7 +41,7 @@ QUEUE_CASES: list[dict] = [
         "name .fifo with FifoQueue false",
         "a.fifo",
         {"FifoQueue": "false"},
-        error="InvalidParameterValueException",
+        error=VALUE,
         text=NAME,
         source="belief",
     ),
@@ -63,7 +50,7 @@ QUEUE_CASES: list[dict] = [
             f"FIFO {label}",
             name,
             {"FifoQueue": "true"},
-            error="InvalidParameterValueException",
+            error=VALUE,
             text=FIFO_NAME,
             facts=("error.fifo-suffix", "limit.queue-name"),
         )
@@ -97,20 +84,15 @@ QUEUE_CASES: list[dict] = [
         "the same name.",
         facts=("error.queue-deleted-recently", "queue.delete"),
     ),
-    {
-        "name": "PurgeQueue: again",
-        "action": "PurgeQueue",
-        "arguments": {"QueueUrl": "<purged>"},
-        "error": "PurgeQueueInProgress",
-        "text": "Only one PurgeQueue operation on <purged_name> is allowed every 60 seconds.",
-        "facts": ("error.purge-in-progress",),
-    },
-    {
-        "name": "ListQueues: none",
-        "action": "ListQueues",
-        "arguments": {"QueueNamePrefix": "<fresh>"},
-        "facts": ("json.absent-not-empty",),
-    },
+    row(
+        "PurgeQueue",
+        "again",
+        "PurgeQueueInProgress",
+        "Only one PurgeQueue operation on <purged_name> is allowed every 60 seconds.",
+        QueueUrl="<purged>",
+        facts=("error.purge-in-progress",),
+    ),
+    row("ListQueues", "none", QueueNamePrefix="<fresh>", facts=("json.absent-not-empty",)),
     *(
         _list(
             f"{count} results",

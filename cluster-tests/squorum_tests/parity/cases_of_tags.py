@@ -1,6 +1,9 @@
 """Rows on tags. See `cases.py`."""
 
-VALUE, MISSING = "InvalidParameterValueException", "MissingRequiredParameterException"
+from functools import partial
+
+from .rows import ABSENT, MISSING, VALUE, row
+
 KEY_LENGTH = "Tag keys must be between 1 and 128 characters in length."
 VALUE_LENGTH = "Tag values must be between 0 and 256 characters in length."
 RESERVED = "Caller is an end user and not allowed to mutate system tags"
@@ -11,30 +14,18 @@ CHARACTERS = (
 TOO_MANY = "Too many tags added for queue {}."
 
 
-def _row(action: str, name: str, arguments: dict, **more) -> dict:
-    return {"name": f"{action}: {name}", "action": action, "arguments": arguments, **more}
+_tag = partial(row, "TagQueue", QueueUrl="<url>")
+_untag = partial(row, "UntagQueue", QueueUrl="<url>")
 
 
 def _tags(name: str, tags: dict, text: str, source: str = "belief") -> list[dict]:
     """Tags that neither action takes. `{}` in the text is the queue's name, `source` is TagQueue's."""
-    more = {"error": VALUE, "facts": ("limit.tags",)}
+    more: dict = {"error": VALUE, "facts": ("limit.tags",)}
+    # CreateQueue spells this argument in lower case.
+    creation = {"arguments": {"QueueName": "<fresh>", "tags": tags}}
     return [
-        _row(
-            "TagQueue",
-            name,
-            {"QueueUrl": "<url>", "Tags": tags},
-            text=text.format("<name>"),
-            source=source,
-            **more,
-        ),
-        _row(
-            "CreateQueue",
-            name,
-            {"QueueName": "<fresh>", "tags": tags},
-            text=text.format("<fresh>"),
-            source="belief",
-            **more,
-        ),
+        _tag(name, text=text.format("<name>"), Tags=tags, source=source, **more),
+        row("CreateQueue", name, text=text.format("<fresh>"), source="belief", **more) | creation,
     ]
 
 
@@ -49,48 +40,13 @@ TAG_CASES: list[dict] = [
     *_tags("value with an asterisk", {"k": "a*b"}, CHARACTERS),
     *_tags("value with a zero", {"k": "\0"}, CHARACTERS),
     *_tags("51 tags", {str(number): "" for number in range(51)}, TOO_MANY, "recorded"),
-    _row(
-        "TagQueue",
-        "longest tag",
-        {"QueueUrl": "<url>", "Tags": {"ä" * 128: "ä" * 256, "aws": "aws"}},
-        facts=("limit.tags",),
-    ),
+    _tag("longest tag", Tags={"ä" * 128: "ä" * 256, "aws": "aws"}, facts=("limit.tags",)),
+    _tag("no tags", MISSING, ABSENT.format("Tags")),
+    _tag("empty tags", MISSING, ABSENT.format("Tags"), Tags={}),
+    _untag("no keys", MISSING, ABSENT.format("TagKeys")),
+    _untag("empty list of keys", MISSING, ABSENT.format("TagKeys"), TagKeys=[]),
     *(
-        _row(
-            "TagQueue",
-            name,
-            arguments,
-            error=MISSING,
-            text="The request must contain the parameter Tags.",
-        )
-        for name, arguments in (
-            ("no tags", {"QueueUrl": "<url>"}),
-            ("empty tags", {"QueueUrl": "<url>", "Tags": {}}),
-        )
-    ),
-    *(
-        _row(
-            "UntagQueue",
-            name,
-            arguments,
-            error=MISSING,
-            text="The request must contain the parameter TagKeys.",
-        )
-        for name, arguments in (
-            ("no keys", {"QueueUrl": "<url>"}),
-            ("empty list of keys", {"QueueUrl": "<url>", "TagKeys": []}),
-        )
-    ),
-    *(
-        _row(
-            "UntagQueue",
-            name,
-            {"QueueUrl": "<url>", "TagKeys": keys},
-            error=VALUE,
-            text=text,
-            source=source,
-            facts=("limit.tags",),
-        )
+        _untag(name, VALUE, text, TagKeys=keys, source=source, facts=("limit.tags",))
         for name, keys, text, source in (
             ("empty key", [""], KEY_LENGTH, "belief"),
             ("key of 129", ["a", "k" * 129], KEY_LENGTH, "recorded"),

@@ -1,146 +1,109 @@
 """Rows on tasks that move dead letters. See `cases.py`."""
 
+from functools import partial
+
+from .rows import VALUE, row
+
 GONE = "The resource that you specified for the {} parameter doesn't exist."
-VALUE, MISSING = "InvalidParameterValueException", "ResourceNotFoundException"
+FOREIGN = "arn:aws:sqs:eu-west-9:<account>:<name>"
+NOT_FOUND = "ResourceNotFoundException"
 
 
-def _row(action: str, name: str, arguments: dict, error: str, text: str, *facts: str) -> dict:
-    return {
-        "name": f"{action}: {name}",
-        "action": action,
-        "arguments": arguments,
-        "error": error,
-        "text": text,
-        "facts": facts,
-    }
+_start = partial(row, "StartMessageMoveTask")
+_list = partial(row, "ListMessageMoveTasks")
+_cancel = partial(row, "CancelMessageMoveTask")
 
 
 TASK_CASES: list[dict] = [
-    _row(
-        "StartMessageMoveTask",
+    _start(
         "no dead-letter queue",
-        {"SourceArn": "<arn>"},
         VALUE,
         "Source queue must be configured as a Dead Letter Queue.",
-        "move.source",
+        SourceArn="<arn>",
+        facts=("move.source",),
     ),
-    _row(
-        "StartMessageMoveTask",
+    _start(
         "source does not exist",
-        {"SourceArn": "<missing_arn>"},
-        MISSING,
+        NOT_FOUND,
         GONE.format("SourceArn"),
-        "move.source",
+        SourceArn="<missing_arn>",
+        facts=("move.source",),
     ),
-    _row(
-        "StartMessageMoveTask",
-        "destination does not exist",
-        {"SourceArn": "<dead_arn>", "DestinationArn": "<missing_arn>"},
-        MISSING,
-        GONE.format("DestinationArn"),
-        "move.destination",
+    *(
+        _start(
+            f"destination {label}",
+            error,
+            text,
+            SourceArn="<dead_arn>",
+            DestinationArn=arn,
+            facts=("move.destination",),
+        )
+        for label, arn, error, text in (
+            ("does not exist", "<missing_arn>", NOT_FOUND, GONE.format("DestinationArn")),
+            ("in another region", FOREIGN, NOT_FOUND, GONE.format("DestinationArn")),
+            (
+                "is the source",
+                "<dead_arn>",
+                VALUE,
+                "Source queue arn and destination queue arn cannot be the same.",
+            ),
+            (
+                "of another kind",
+                "<fifo_arn>",
+                VALUE,
+                "The source queue and destination queue must be of the same queue type.",
+            ),
+        )
     ),
-    _row(
-        "StartMessageMoveTask",
-        "destination in another region",
-        {"SourceArn": "<dead_arn>", "DestinationArn": "arn:aws:sqs:eu-west-9:<account>:<name>"},
-        MISSING,
-        GONE.format("DestinationArn"),
-        "move.destination",
-    ),
-    _row(
-        "StartMessageMoveTask",
-        "destination is the source",
-        {"SourceArn": "<dead_arn>", "DestinationArn": "<dead_arn>"},
-        VALUE,
-        "Source queue arn and destination queue arn cannot be the same.",
-        "move.destination",
-    ),
-    _row(
-        "StartMessageMoveTask",
-        "destination of another kind",
-        {"SourceArn": "<dead_arn>", "DestinationArn": "<fifo_arn>"},
-        VALUE,
-        "The source queue and destination queue must be of the same queue type.",
-        "move.destination",
-    ),
-    _row(
-        "StartMessageMoveTask",
+    _start(
         "another one runs",
-        {"SourceArn": "<running_arn>"},
         VALUE,
         "There is already a task running. Only one active task is allowed for a source queue arn at "
         "a given time.",
-        "move.one-at-a-time",
-        "limit.move-task",
+        SourceArn="<running_arn>",
+        facts=("move.one-at-a-time", "limit.move-task"),
     ),
-    _row(
-        "StartMessageMoveTask",
+    _start(
         "501 a second",
-        {"SourceArn": "<dead_arn>", "MaxNumberOfMessagesPerSecond": 501},
         VALUE,
         "Value for parameter MaxNumberOfMessagesPerSecond is invalid. Reason: You must enter a number "
         "that's between 1 and 500.",
-        "limit.move-task",
+        SourceArn="<dead_arn>",
+        MaxNumberOfMessagesPerSecond=501,
+        facts=("limit.move-task",),
     ),
-    _row(
-        "ListMessageMoveTasks",
-        "source does not exist",
-        {"SourceArn": "<missing_arn>"},
-        MISSING,
-        GONE.format("SourceArn"),
-        "move.list",
-    ),
-    {
-        **_row(
-            "ListMessageMoveTasks",
-            "source in another region",
-            {"SourceArn": "arn:aws:sqs:eu-west-9:<account>:<name>"},
-            MISSING,
-            GONE.format("SourceArn"),
-            "move.list",
-        ),
-        "source": "belief",
-    },
     *(
-        _row(
-            "ListMessageMoveTasks",
+        _list(
+            f"source {label}",
+            NOT_FOUND,
+            GONE.format("SourceArn"),
+            SourceArn=arn,
+            source=source,
+            facts=("move.list",),
+        )
+        for label, arn, source in (
+            ("does not exist", "<missing_arn>", "recorded"),
+            ("in another region", FOREIGN, "belief"),
+        )
+    ),
+    *(
+        _list(
             f"{count} results",
-            {"SourceArn": "<dead_arn>", "MaxResults": count},
             VALUE,
             "Value for parameter MaxResults is invalid. Reason: You must enter a number that's between "
             "1 and 10.",
+            SourceArn="<dead_arn>",
+            MaxResults=count,
         )
         for count in (0, 11)
     ),
-    {
-        "name": "ListMessageMoveTasks: none",
-        "action": "ListMessageMoveTasks",
-        "arguments": {"SourceArn": "<dead_arn>"},
-        "facts": ("json.absent-not-empty",),
-    },
-    _row(
-        "CancelMessageMoveTask",
-        "no handle",
-        {"TaskHandle": "garbage"},
-        VALUE,
-        "Value for parameter TaskHandle is invalid.",
-        "move.cancel",
-    ),
-    _row(
-        "CancelMessageMoveTask",
-        "unknown task",
-        {"TaskHandle": "<unknown_task>"},
-        MISSING,
-        "Task does not exist.",
-        "move.cancel",
-    ),
-    _row(
-        "CancelMessageMoveTask",
-        "source does not exist",
-        {"TaskHandle": "<task_of_missing>"},
-        MISSING,
-        GONE.format("SourceArn"),
-        "move.cancel",
+    _list("none", SourceArn="<dead_arn>", facts=("json.absent-not-empty",)),
+    *(
+        _cancel(name, error, text, TaskHandle=handle, facts=("move.cancel",))
+        for name, handle, error, text in (
+            ("no handle", "garbage", VALUE, "Value for parameter TaskHandle is invalid."),
+            ("unknown task", "<unknown_task>", NOT_FOUND, "Task does not exist."),
+            ("source does not exist", "<task_of_missing>", NOT_FOUND, GONE.format("SourceArn")),
+        )
     ),
 ]

@@ -6,6 +6,7 @@ import os
 import sys
 
 import boto3
+from botocore import xform_name
 from botocore.config import Config
 from botocore.exceptions import ClientError
 from botocore.parsers import ResponseParserError
@@ -24,11 +25,11 @@ def problem_of(sqs, case: Case) -> str | None:
     try:
         arguments = scene.fill(case.arguments)
         expected = scene.fill(case.text)
-        in_query = speaks_query(sqs)
+        in_query = sqs.meta.service_model.metadata["protocol"] == "query"
         if in_query and case.text_in_query is not None:
             expected = case.text_in_query
         try:
-            answer = getattr(sqs, method_of(sqs, case.action))(**arguments)
+            answer = getattr(sqs, xform_name(case.action))(**arguments)
         except ClientError as error:
             if case.error is None or case.entry:
                 return f"refused: {error}"
@@ -53,15 +54,6 @@ def is_known(sqs, case: Case) -> bool:
     return case.arguments.keys() <= model.operation_model(case.action).input_shape.members.keys()
 
 
-def speaks_query(sqs) -> bool:
-    return sqs.meta.service_model.metadata["protocol"] == "query"
-
-
-def method_of(sqs, action: str) -> str:
-    methods = sqs.meta.method_to_api_mapping.items()
-    return next(method for method, name in methods if name == action)
-
-
 def _problem_of_error(response: dict, case: Case, text: str | None, in_query: bool) -> str | None:
     found, error = response["Error"], ERRORS[case.error]
     headers = response["ResponseMetadata"]["HTTPHeaders"]
@@ -76,7 +68,7 @@ def _problem_of_error(response: dict, case: Case, text: str | None, in_query: bo
         checks["shape"] = (found.get("QueryErrorCode"), case.error)
         checks["header"] = (headers.get("x-amzn-query-error"), f"{error.code};Sender")
     wrong = {name: got for name, (got, wanted) in checks.items() if got != wanted}
-    if not says(found.get("Message", ""), text):
+    if text not in (None, found.get("Message", "")):
         wrong["text"] = found.get("Message")
     return f"answered {wrong}" if wrong else None
 
@@ -87,18 +79,9 @@ def _problem_of_entry(answer: dict, case: Case, text: str | None) -> str | None:
         return f"answered {answer}"
     found = {name: failed[0].get(name) for name in ("Code", "SenderFault")}
     wanted = {"Code": ERRORS[case.error].code, "SenderFault": True}
-    if found != wanted or not says(failed[0].get("Message", ""), text):
+    if found != wanted or text not in (None, failed[0].get("Message", "")):
         return f"answered {failed[0]}"
     return None
-
-
-def says(found: str, expected: str | None) -> bool:
-    """`expected` may be the text's start, ending in "…"."""
-    if expected is None:
-        return True
-    if expected.endswith("…"):
-        return found.startswith(expected[:-1])
-    return found == expected
 
 
 def main(endpoint: str) -> None:

@@ -173,11 +173,6 @@ class Scene:
         self.get("task")
         return self.get("dead_arn")
 
-    def _make_cancelled_task(self) -> str:
-        handle = self._make_task()
-        self._sqs.cancel_message_move_task(TaskHandle=handle)
-        return handle
-
     def _make_unknown_task(self) -> str:
         return self._task_of(self.get("dead_arn"))
 
