@@ -7,8 +7,13 @@ built programs below SQUORUM_CLIENTS_DIR, and packages of the system.
 import json
 import os
 import subprocess
+import sys
+from collections.abc import Container, Iterable
 from pathlib import Path
 
+import pytest
+
+from squorum_tests.nodes.node import binary
 from squorum_tests.repository import ROOT
 from squorum_tests.sqs import access_keys, encryption
 from squorum_tests.sqs.client import REGION
@@ -18,6 +23,13 @@ INSTALLED = Path(os.environ.get("SQUORUM_CLIENTS_DIR", Path.home() / ".cache/squ
 # Debian's, which knows Debian's packages.
 SYSTEM_PYTHON = "/usr/bin/python3"
 PROGRAM_SECONDS_MAX = 600.0
+
+
+def cases(names: Iterable[str], common: Container[str]) -> list:
+    """Returns test parameters, and marks those that are not common with `every_client`."""
+    return [
+        pytest.param(it, marks=() if it in common else pytest.mark.every_client) for it in names
+    ]
 
 
 def python(client: str) -> str:
@@ -33,6 +45,15 @@ def built(name: str) -> str:
 def php(*arguments: str) -> list[str]:
     """Deprecations of Debian's versions are nobody's concern here."""
     return ["/usr/bin/php", "-d", "error_reporting=E_ALL & ~E_DEPRECATED", *arguments]
+
+
+def link_programs(directory: Path) -> str:
+    """Links the binary under test and the AWS CLI into a new directory. Returns the start of a PATH
+    that also has a Python with boto3."""
+    directory.mkdir()
+    (directory / "squorum").symlink_to(binary("squorum", "SQUORUM_BINARY"))
+    (directory / "aws").symlink_to(INSTALLED / "awscli/bin/aws")
+    return f"{directory}:{Path(sys.executable).parent}"
 
 
 def airflow_connection(endpoint: str) -> str:
@@ -57,6 +78,7 @@ def environment(endpoint: str, **more: str) -> dict[str, str]:
         "AWS_REGION": REGION,
         "AWS_CONFIG_FILE": os.devnull,
         "AWS_SHARED_CREDENTIALS_FILE": os.devnull,
+        "AWS_EC2_METADATA_DISABLED": "true",
         "PYTHONDONTWRITEBYTECODE": "1",
         "PYTHONIOENCODING": "utf-8",
         **more,

@@ -2,8 +2,6 @@
 
 import contextlib
 import os
-import signal
-import subprocess
 import sys
 import threading
 from collections.abc import Iterator
@@ -11,6 +9,7 @@ from pathlib import Path
 
 from squorum_tests.machines import resolver
 from squorum_tests.nodes.cluster import Cluster
+from squorum_tests.programs.background import run_group
 from squorum_tests.repository import ROOT
 from squorum_tests.size import size
 from squorum_tests.sqs import access_keys, encryption
@@ -79,28 +78,12 @@ def kills_in_turn(cluster: Cluster) -> Iterator[Kills]:
 def run_to_the_end(cluster: Cluster, directory: Path, program: str, *arguments: str) -> list[str]:
     """The lines that it printed. It must end with 0, though everybody else may end it by force."""
     log_path = directory / "printed"
-    with log_path.open("wb") as log:
-        process = subprocess.Popen(
-            [sys.executable, str(ROOT / "examples" / program), *arguments],
-            env=environment(cluster, directory),
-            cwd=directory,
-            stdin=subprocess.DEVNULL,
-            stdout=log,
-            stderr=subprocess.STDOUT,
-            start_new_session=True,
-        )
-        ended = f"still ran after {PROGRAM_SECONDS_MAX} s"
-        try:
-            ended = f"ended with {process.wait(PROGRAM_SECONDS_MAX)}"
-        except subprocess.TimeoutExpired:
-            pass
-        finally:
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(process.pid, signal.SIGKILL)
-            process.wait()
+    command = [sys.executable, str(ROOT / "examples" / program), *arguments]
+    variables = environment(cluster, directory)
+    code = run_group(command, directory, variables, log_path, PROGRAM_SECONDS_MAX)
     lines = log_path.read_text().splitlines()
     shown = "\n".join(lines[-LINES_SHOWN:])
-    assert ended == "ended with 0", f"{program} {ended}:\n{shown}"
+    assert code == 0, f"{program} ended with {code}:\n{shown}"
     return lines
 
 

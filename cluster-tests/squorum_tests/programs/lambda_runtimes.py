@@ -115,7 +115,7 @@ class Host:
             self.process = subprocess.Popen(
                 command,
                 cwd=HANDLERS,
-                env={**environment, "AWS_EC2_METADATA_DISABLED": "true"},
+                env=environment,
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,

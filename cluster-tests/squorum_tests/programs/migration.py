@@ -7,6 +7,7 @@ from collections import defaultdict
 
 from squorum_tests.nodes.node import FIXED_ENVIRONMENT, binary
 from squorum_tests.sqs.access_keys import ANY
+from squorum_tests.sqs.bulk import delete_all
 from squorum_tests.sqs.queue import Queue
 
 DEADLINE_SECONDS = 240
@@ -70,9 +71,7 @@ def take_all(queue: Queue) -> list[dict]:
     taken: list[dict] = []
     while messages := queue.receive():
         taken += messages
-        handles = enumerate(message["ReceiptHandle"] for message in messages)
-        entries = [{"Id": str(index), "ReceiptHandle": handle} for index, handle in handles]
-        queue.sqs.delete_message_batch(QueueUrl=queue.url, Entries=entries)
+        delete_all(queue, messages)
     return taken
 
 

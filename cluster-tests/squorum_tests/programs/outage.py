@@ -30,11 +30,7 @@ class Outage:
         self._marker, self._stored = directory / "outage", directory / "stored"
         self._marker.touch()
         self._stored.touch()
-        self.variables = {
-            "OUTAGE": str(self._marker),
-            "STORED": str(self._stored),
-            "AWS_EC2_METADATA_DISABLED": "true",
-        }
+        self.variables = {"OUTAGE": str(self._marker), "STORED": str(self._stored)}
 
     def judge(self, cause: str) -> None:
         """Call this once each queue has been sent the numbers below `JOBS`."""

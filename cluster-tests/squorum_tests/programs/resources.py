@@ -17,6 +17,15 @@ PAGE = "docs/develop/resources.md"
 # Two queues, a topic and a subscription.
 EXAMPLE = blocks(PAGE, "toml")[0]
 EVERYTHING = ROOT / "cluster-tests/tests/resources/everything.toml"
+# The same resources without their settings.
+BARE = """
+queues = { orders = {}, orders-dead = {}, secrets = {}, "jobs.fifo" = {} }
+topics.events.subscriptions = [{ queue = "orders" }, { function = "resize" }]
+topics."changes.fifo".subscriptions = [{ queue = "jobs.fifo" }]
+mappings = [
+  { queue = "orders", function = "resize" },
+  { queue = "jobs.fifo", function = "resize:live" },
+]"""
 
 
 class User:

@@ -1,18 +1,14 @@
 """Runs the commands in docs/secure/ as printed, in a network namespace where the ports are free."""
 
-import contextlib
-import os
 import re
 import shlex
-import signal
-import subprocess
-import sys
 from collections.abc import Callable
 from pathlib import Path
 
 from squorum_tests.machines import network
-from squorum_tests.nodes.node import ERROR_LINE, binary
+from squorum_tests.nodes.node import ERROR_LINE
 from squorum_tests.programs import clients
+from squorum_tests.programs.background import run_group
 from squorum_tests.programs.documents import fenced
 from squorum_tests.repository import ROOT
 
@@ -70,13 +66,10 @@ def authentication(*headings: str) -> list[str]:
 
 def shell_in(tmp_path: Path) -> Callable[..., str]:
     """Returns a function that runs scripts in one shell, which exits at the first failure."""
-    programs, home = tmp_path / "bin", tmp_path / "home"
-    programs.mkdir()
+    home = tmp_path / "home"
     home.mkdir()
-    (programs / "squorum").symlink_to(binary("squorum", "SQUORUM_BINARY"))
-    (programs / "aws").symlink_to(clients.INSTALLED / "awscli/bin/aws")
     environment = {
-        "PATH": f"{programs}:{Path(sys.executable).parent}:{network.path()}",
+        "PATH": f"{clients.link_programs(tmp_path / 'bin')}:{network.path()}",
         "HOME": str(home),
         "NO_COLOR": "1",
         "AWS_EC2_METADATA_DISABLED": "true",
@@ -89,24 +82,11 @@ def shell_in(tmp_path: Path) -> Callable[..., str]:
     def run(*scripts: str) -> str:
         script = "\n".join((PRELUDE, *scripts, "stop", "wait"))
         output = tmp_path / "output"
-        with network.Network(1) as machines, output.open("wb") as file:
-            shell = subprocess.Popen(
-                [*machines.enter(0), "bash", "-euo", "pipefail", "-c", script],
-                cwd=home,
-                env=environment,
-                stdin=subprocess.DEVNULL,
-                stdout=file,
-                stderr=subprocess.STDOUT,
-                start_new_session=True,
-            )
-            try:
-                with contextlib.suppress(subprocess.TimeoutExpired):
-                    shell.wait(120)
-            finally:
-                with contextlib.suppress(ProcessLookupError):
-                    os.killpg(shell.pid, signal.SIGKILL)
+        with network.Network(1) as machines:
+            command = [*machines.enter(0), "bash", "-euo", "pipefail", "-c", script]
+            code = run_group(command, home, environment, output, 120)
         logs = "".join(path.read_text() for path in home.glob("**/node*.log"))
-        assert shell.wait() == 0, output.read_text() + logs
+        assert code == 0, output.read_text() + logs
         assert [line for line in logs.splitlines() if ERROR_LINE.search(line)] == []
         return output.read_text()
 

@@ -55,6 +55,12 @@ def of_service(service: str, endpoint: str, access_key: AccessKey, attempts: int
     return make(endpoint, config, access_key, service=service)
 
 
+def unchecked(service: str, endpoint: str, key: AccessKey | None = None, region: str = REGION):
+    """Returns a client that does not retry and leaves all validation to the server."""
+    config = Config(retries={"total_max_attempts": 1}, parameter_validation=False)
+    return make(endpoint, config, key, region, service=service)
+
+
 def make(
     endpoint: str,
     config: Config | None,

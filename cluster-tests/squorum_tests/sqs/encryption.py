@@ -41,9 +41,14 @@ def settings(program: Path, node: str, host: str) -> dict[str, str]:
     command = [str(program), "certificates", *arguments]
     subprocess.run(command, check=True, capture_output=True, timeout=60)
     certificates = Path(_authority.name, node)
+    return offering_tls(certificates / "node.pem", certificates / "node-key.pem")
+
+
+def offering_tls(certificate: Path, key: Path) -> dict[str, str]:
+    """Returns the settings of a node that serves both TLS and plain HTTP."""
     return {
-        "SQUORUM_TLS_CERTIFICATE": str(certificates / "node.pem"),
+        "SQUORUM_TLS_CERTIFICATE": str(certificate),
+        "SQUORUM_TLS_KEY": str(key),
         # The harness itself uses plain HTTP on the admin port.
         "SQUORUM_REQUIRE_TLS": "false",
-        "SQUORUM_TLS_KEY": str(certificates / "node-key.pem"),
     }

@@ -1,7 +1,6 @@
 """A call of every action of SQS, and the forms that its request can have."""
 
 import functools
-import json
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from urllib.parse import urlsplit
@@ -14,6 +13,7 @@ from squorum_tests.sqs import query_model
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.queue import Queue, create_queue
+from squorum_tests.sqs.redrive import redrive_policy
 from squorum_tests.sqs.signatures import Request, Signer, encoded
 
 FORM = "application/x-www-form-urlencoded; charset=utf-8"
@@ -23,11 +23,8 @@ def calls(sqs, name: str) -> dict[str, dict]:
     """The parameters of every action, about queues that are made for it; the last one deletes."""
     queue, arn = with_dead_letters(sqs, f"{name}-0")
     _, other_arn = with_dead_letters(sqs, f"{name}-1")
-    handle = sqs.start_message_move_task(
-        SourceArn=arn,
-        DestinationArn=queue.attributes("QueueArn")["QueueArn"],
-        MaxNumberOfMessagesPerSecond=1,
-    )["TaskHandle"]
+    slowly = {"DestinationArn": queue.arn, "MaxNumberOfMessagesPerSecond": 1}
+    handle = sqs.start_message_move_task(SourceArn=arn, **slowly)["TaskHandle"]
     queue.send()
     receipt = queue.receive_one()["ReceiptHandle"]
     here = {"QueueUrl": queue.url}
@@ -66,10 +63,7 @@ def with_dead_letters(sqs, name: str) -> tuple[Queue, str]:
     # Enough to keep a slow task busy.
     for _ in range(10):
         dead.send_batch([{"Id": str(number), "MessageBody": "x"} for number in range(10)])
-    arn = dead.attributes("QueueArn")["QueueArn"]
-    redrive = json.dumps({"deadLetterTargetArn": arn, "maxReceiveCount": 1})
-    made = sqs.create_queue(QueueName=name, Attributes={"RedrivePolicy": redrive})
-    return Queue(sqs, made["QueueUrl"]), arn
+    return create_queue(sqs, name, RedrivePolicy=redrive_policy(dead)), dead.arn
 
 
 def json_call(host: str, action: str, parameters: dict) -> Request:

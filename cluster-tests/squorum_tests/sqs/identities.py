@@ -38,3 +38,8 @@ def session_of(answer: dict) -> AccessKey:
     """What AssumeRole and GetSessionToken give."""
     given = answer["Credentials"]
     return AccessKey(given["AccessKeyId"], given["SecretAccessKey"], given["SessionToken"])
+
+
+def printed_key(printed: dict) -> AccessKey:
+    """Returns the key in the JSON output of `squorum user` or `squorum secure`."""
+    return AccessKey(printed["access_key_id"], printed["secret_access_key"])

@@ -3,17 +3,16 @@
 import contextlib
 import json
 from collections.abc import Iterator
+from functools import partial
 from typing import Any
 from urllib.parse import urlsplit
 
 import pytest
-from botocore.config import Config
 from botocore.exceptions import ClientError
 from botocore.serialize import create_serializer
 
 from squorum_tests.nodes.node import Node
-from squorum_tests.sqs import access_keys, client
-from squorum_tests.sqs.access_keys import AccessKey
+from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.signatures import Request
@@ -27,11 +26,7 @@ STATUSES = {
 }
 
 
-def lambda_at(endpoint: str, key: AccessKey | None = None, region: str = client.REGION) -> Any:
-    """Returns a client that does not retry and leaves all validation to the server."""
-    config = Config(retries={"total_max_attempts": 1}, parameter_validation=False)
-    key = key or access_keys.of_account(None)
-    return client.make(endpoint, config, key, region, service="lambda")
+lambda_at = partial(client.unchecked, "lambda")
 
 
 class Mapping:

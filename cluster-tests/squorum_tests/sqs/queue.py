@@ -1,5 +1,6 @@
 """A queue as a test sees it: boto3's calls without the repetition, and errors as facts."""
 
+import base64
 import contextlib
 import hashlib
 from collections.abc import Callable
@@ -146,6 +147,22 @@ def is_xml(answer: dict) -> bool:
 
 def md5(text: str | bytes) -> str:
     return hashlib.md5(text.encode() if isinstance(text, str) else text).hexdigest()
+
+
+def attributes_md5(attributes: dict[str, dict]) -> str:
+    """Computes MD5OfMessageAttributes. Binary values are in Base64, as they are on the wire."""
+
+    def field(content: bytes) -> bytes:
+        return len(content).to_bytes(4) + content
+
+    encoded = b""
+    for name, it in sorted(attributes.items()):
+        encoded += field(name.encode()) + field(it["DataType"].encode())
+        if "StringValue" in it:
+            encoded += b"\1" + field(it["StringValue"].encode())
+        else:
+            encoded += b"\2" + field(base64.b64decode(it["BinaryValue"]))
+    return md5(encoded)
 
 
 def sha256(text: str) -> str:

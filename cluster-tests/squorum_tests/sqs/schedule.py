@@ -7,14 +7,13 @@ import re
 import time
 from collections.abc import Callable, Iterator
 from datetime import UTC, datetime
+from functools import partial
 from typing import Any, TypeVar
 
 import pytest
-from botocore.config import Config
 from botocore.exceptions import ClientError
 
 from squorum_tests.sqs import access_keys, client
-from squorum_tests.sqs.access_keys import AccessKey
 from squorum_tests.sqs.client import ACCOUNT, REGION
 from squorum_tests.sqs.controls import FULL, remove_controls, set_controls
 from squorum_tests.sqs.mapping import members
@@ -39,11 +38,7 @@ STATUSES = {
 Prepared = TypeVar("Prepared")
 
 
-def scheduler_at(endpoint: str, key: AccessKey | None = None, region: str = REGION) -> Any:
-    """Returns a client that does not retry and leaves all validation to the server."""
-    config = Config(retries={"total_max_attempts": 1}, parameter_validation=False)
-    key = key or access_keys.of_account(None)
-    return client.make(endpoint, config, key, region, service="scheduler")
+scheduler_at = partial(client.unchecked, "scheduler")
 
 
 def utc(seconds: float) -> str:

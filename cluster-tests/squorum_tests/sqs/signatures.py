@@ -4,9 +4,11 @@ import datetime
 import hashlib
 import hmac
 import http.client
+import json
 from dataclasses import dataclass, field, replace
 from urllib.parse import quote, urlencode
 
+from squorum_tests.nodes.node import Node
 from squorum_tests.sqs.access_keys import AccessKey
 from squorum_tests.sqs.client import REGION
 from squorum_tests.sqs.raw_http import Answer
@@ -123,6 +125,21 @@ class Signer:
             key = hmac.digest(key, part.encode(), "sha256")
         text = "\n".join((ALGORITHM, moment, self._scope(moment), digest))
         return hmac.new(key, text.encode(), "sha256").hexdigest()
+
+
+def admin_request(node: Node, path: str, body: object = None, /, **query: str) -> Request:
+    """Returns an unsigned request to the admin port. It is a POST of JSON if it has a body."""
+    request = Request("GET", f"{node.place.host}:{node.admin_port}", path, tuple(query.items()))
+    if body is None:
+        return request
+    request = replace(request, method="POST", body=json.dumps(body).encode())
+    return request.having(content_type="application/json")
+
+
+def call_admin(
+    key: AccessKey, node: Node, path: str, body: object = None, /, **query: str
+) -> Answer:
+    return Signer(key, service="squorum").sign(admin_request(node, path, body, **query)).send()
 
 
 def encoded(parameters) -> str:

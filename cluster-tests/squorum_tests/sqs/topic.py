@@ -6,20 +6,26 @@ import urllib.request
 from contextlib import AbstractContextManager
 from typing import Any
 
-from botocore.config import Config
-
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.policies import allow, document
 from squorum_tests.sqs.queue import Queue, create_queue, refused
 
 RAW = {"RawMessageDelivery": "true"}
 SERVICE = {"Service": "sns.amazonaws.com"}
+DEFAULT_RETRIES = {
+    "minDelayTarget": 20,
+    "maxDelayTarget": 20,
+    "numRetries": 3,
+    "numMaxDelayRetries": 0,
+    "numNoDelayRetries": 0,
+    "numMinDelayRetries": 0,
+    "backoffFunction": "linear",
+}
 
 
 def sns_at(endpoint: str, account: str | None = None, region: str = client.REGION) -> Any:
     """A client that neither checks what it sends nor tries again."""
-    config = Config(retries={"total_max_attempts": 1}, parameter_validation=False)
-    return client.make(endpoint, config, access_keys.of_account(account), region, service="sns")
+    return client.unchecked("sns", endpoint, access_keys.of_account(account), region)
 
 
 class Topic:
@@ -108,6 +114,11 @@ def typed(**values: object) -> dict[str, dict]:
         else {"DataType": kinds[type(value)], **texts({"StringValue": value})}
         for name, value in values.items()
     }
+
+
+def tags(**pairs: str) -> list[dict[str, str]]:
+    """Tags in the form that SNS, IAM and Scheduler take."""
+    return [{"Key": key, "Value": value} for key, value in pairs.items()]
 
 
 def queue_at(endpoint: str, name: str) -> Queue:
