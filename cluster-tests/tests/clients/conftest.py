@@ -21,7 +21,6 @@ def init_terraform(node, tmp_path):
         (tmp_path / "main.tf").write_text(configuration)
         environment = clients.environment(
             node.endpoint,
-            AWS_EC2_METADATA_DISABLED="true",
             CHECKPOINT_DISABLE="1",
             TF_CLI_CONFIG_FILE=os.devnull,
             TF_VAR_endpoint=node.endpoint,

@@ -14,6 +14,7 @@ from squorum_tests.programs.background import ended_by_a_signal
 from squorum_tests.programs.outage import JOBS, Outage
 from squorum_tests.programs.stream import Stream, two_deaths
 from squorum_tests.sqs import access_keys, encryption
+from squorum_tests.sqs.identities import printed_key
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.scenarios import NAME
@@ -94,8 +95,7 @@ def test_results(python, node, sqs, unique, variables, tmp_path):
 def test_a_user_who_is_limited_to_a_prefix(python, serve, variables, tmp_path):
     node = serve(closed=True)
     root = Shell(tmp_path, node, access_keys.ROOT.environment)
-    made = root.json("user", "add", "shop", "--allow", "*", "--queue", "shop-*")
-    key = access_keys.AccessKey(made["access_key_id"], made["secret_access_key"])
+    key = printed_key(root.json("user", "add", "shop", "--allow", "*", "--queue", "shop-*"))
     given = variables(node.place.host, node.port, "shop-tasks")
     given["BROKER_URL"] = f"sqs://{key.in_url}@{node.place.host}:{node.port}"
     add = "from tasks import add; print(add.delay(1, 2).get(timeout=60))"

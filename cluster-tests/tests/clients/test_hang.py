@@ -34,10 +34,6 @@ EVERY_COMMAND = {
 }
 
 
-def only_with_every_client(name: str):
-    return pytest.param(name, marks=pytest.mark.every_client)
-
-
 @pytest.fixture
 def silent() -> Iterator[int]:
     """The port of a socket whose connections nobody serves."""
@@ -45,7 +41,7 @@ def silent() -> Iterator[int]:
         yield listener.getsockname()[1]
 
 
-@pytest.mark.parametrize("client", [*COMMANDS, *map(only_with_every_client, EVERY_COMMAND)])
+@pytest.mark.parametrize("client", clients.cases(COMMANDS | EVERY_COMMAND, COMMANDS))
 def test_a_call_ends(client, silent, tmp_path):
     endpoint = f"http://127.0.0.1:{silent}"
     environment = clients.environment(

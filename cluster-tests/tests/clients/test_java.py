@@ -13,7 +13,5 @@ def test_digests_of_normalized_numbers(node, unique):
         pytest.skip("Java does not read the certificate authority from the environment")
     jar = clients.INSTALLED / "java/aws-java-sdk-bundle.jar"
     command = ["java", "-cp", str(jar), "Checksums.java", unique()]
-    printed = clients.run(
-        command, node.endpoint, clients.PROGRAMS / "java", AWS_EC2_METADATA_DISABLED="true"
-    )
+    printed = clients.run(command, node.endpoint, clients.PROGRAMS / "java")
     assert printed.split() == ["a=1000", "b=1.5", "a=1000"]

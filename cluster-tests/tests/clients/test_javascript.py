@@ -4,20 +4,13 @@ import json
 
 import pytest
 
-from squorum_tests.programs import clients, tour
+from squorum_tests.programs import clients
 from squorum_tests.programs.background import ended_by_a_signal
 from squorum_tests.programs.outage import JOBS, Outage
-from squorum_tests.programs.stream import leaves_a_node_that_hangs, survives_two_deaths
 
 pytestmark = pytest.mark.timeout(900)
 DIRECTORY = clients.PROGRAMS / "javascript"
 JOBS_ONCE = {f"job-{number}": 1 for number in range(20)}
-
-
-def test_tour(node, unique):
-    name = unique()
-    printed = clients.run(["node", "tour.js", name], node.endpoint, DIRECTORY)
-    tour.judge(printed, node.endpoint, name)
 
 
 def test_sqs_consumer(node, queue):
@@ -48,13 +41,3 @@ def test_a_retry_delay_outlasts_an_outage(node, unique, tmp_path):
             for number in range(JOBS):
                 queue.send(str(number))
         outage.judge("returned")
-
-
-@pytest.mark.every_client
-def test_two_deaths(cluster):
-    survives_two_deaths(cluster, ["node", "stream.js", "stream"], DIRECTORY)
-
-
-@pytest.mark.every_client
-def test_hang(cluster):
-    leaves_a_node_that_hangs(cluster, ["node", "stream.js", "hang"], DIRECTORY)

@@ -4,10 +4,10 @@ AWS SDK for Java 2, MassTransit on .NET, Laravel on PHP, KEDA on Go; what each w
 import base64
 import hashlib
 import json
-import struct
 from urllib.parse import urlsplit
 
 from squorum_tests.sqs import access_keys
+from squorum_tests.sqs.queue import attributes_md5
 from squorum_tests.sqs.signatures import Request, Signer
 
 
@@ -43,29 +43,16 @@ def test_spring_on_java(node, queue):
     }
     sent = {"QueueUrl": made.url, "MessageBody": "{}", "MessageAttributes": attributes}
     _, answer = call(node, "SendMessage", sent, **java)
-    assert answer["MD5OfMessageAttributes"] == digest_of(attributes)
+    assert answer["MD5OfMessageAttributes"] == attributes_md5(attributes)
     assert answer["MD5OfMessageBody"] == hashlib.md5(b"{}").hexdigest()
     asked = {"QueueUrl": made.url, "MessageAttributeNames": ["All"], "MaxNumberOfMessages": 10}
     headers, answer = call(node, "ReceiveMessage", asked | {"WaitTimeSeconds": 20}, **java)
     assert headers["content-type"] == "application/x-amz-json-1.0"
     (message,) = answer["Messages"]
     assert message["MessageAttributes"] == attributes
-    assert message["MD5OfMessageAttributes"] == digest_of(attributes)
+    assert message["MD5OfMessageAttributes"] == attributes_md5(attributes)
     # An empty answer has no list that Java would take for a message.
     assert call(node, "ReceiveMessage", asked, **java)[1] == {}
-
-
-def digest_of(attributes: dict) -> str:
-    """By the names in order: length and bytes of name, type and value, and one byte of their kind."""
-    parts = []
-    for name, value in sorted(attributes.items()):
-        text = value.get("StringValue")
-        content = text.encode() if text is not None else base64.b64decode(value["BinaryValue"])
-        kind = b"\1" if text is not None else b"\2"
-        name_and_type = (name.encode(), value["DataType"].encode())
-        parts += [struct.pack(">I", len(part)) + part for part in name_and_type]
-        parts.append(kind + struct.pack(">I", len(content)) + content)
-    return hashlib.md5(b"".join(parts)).hexdigest()
 
 
 def test_masstransit_on_dotnet(node, unique):

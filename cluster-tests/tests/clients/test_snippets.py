@@ -9,7 +9,6 @@ ports are free and no other host can be reached.
 import contextlib
 import os
 import re
-import signal
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -21,6 +20,7 @@ from squorum_tests import needs
 from squorum_tests.machines import network
 from squorum_tests.nodes.node import binary
 from squorum_tests.programs import clients
+from squorum_tests.programs.background import process_group
 from squorum_tests.programs.documents import blocks, fenced, shown
 from squorum_tests.repository import ROOT
 from squorum_tests.waiting import wait_for
@@ -85,25 +85,10 @@ class Reader:
             "PYTHONDONTWRITEBYTECODE": "1",
         }
 
-    @contextlib.contextmanager
-    def running(self, script: str, log: Path) -> Iterator[subprocess.Popen]:
+    def running(self, script: str, log: Path):
         exports = blocks("docs/develop/clients.md", "sh")[0]
-        with log.open("wb") as output:
-            process = subprocess.Popen(
-                [*self._enter, "bash", "-euc", exports + script],
-                cwd=self._directory,
-                env=self.environment,
-                stdin=subprocess.DEVNULL,
-                stdout=output,
-                stderr=subprocess.STDOUT,
-                start_new_session=True,
-            )
-        try:
-            yield process
-        finally:
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(process.pid, signal.SIGKILL)
-            process.wait()
+        command = [*self._enter, "bash", "-euc", exports + script]
+        return process_group(command, self._directory, self.environment, log)
 
     @contextlib.contextmanager
     def node(self) -> Iterator[None]:

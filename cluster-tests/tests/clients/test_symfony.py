@@ -4,21 +4,12 @@ import json
 
 import pytest
 
-from squorum_tests.programs import clients, tour
+from squorum_tests.programs import clients
 from squorum_tests.sqs import access_keys
 
 pytestmark = pytest.mark.every_client
 DIRECTORY = clients.PROGRAMS / "symfony"
-# Actions that it does not know.
-NOT_THERE = ("tags", "attributes")
 JOBS = {f"job-{number}" for number in range(20)} | {"later"}
-
-
-def test_tour(node, unique):
-    name = unique()
-    command = clients.php("tour.php", name)
-    printed = clients.run(command, node.endpoint, DIRECTORY, ENDPOINT=node.endpoint)
-    tour.judge(printed, node.endpoint, name, without=NOT_THERE)
 
 
 @pytest.mark.parametrize("suffix", ["", ".fifo"])

@@ -5,9 +5,9 @@ import sys
 
 import pytest
 
-from squorum_tests.nodes import keys
 from squorum_tests.programs import clients
 from squorum_tests.programs.background import ended_by_a_signal
+from squorum_tests.programs.validator import start_for_validator
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS
 from squorum_tests.sqs.policies import allow, document
@@ -32,10 +32,7 @@ PROGRAMS = {
 COMMON = ("boto3", "boto3-debian", "javascript")
 
 
-@pytest.mark.parametrize(
-    "which",
-    [pytest.param(n, marks=() if n in COMMON else pytest.mark.every_client) for n in PROGRAMS],
-)
+@pytest.mark.parametrize("which", clients.cases(PROGRAMS, COMMON))
 def test_fan_out(node, queue, unique, which):
     folder, program, aws = PROGRAMS[which]
     raw, enveloped = (
@@ -67,17 +64,7 @@ def test_wait_loops_of_terraform(node, queue, unique):
 @pytest.mark.sns("9.10-15")
 def test_the_validator_of_aws_accepts_signatures(make_node, tmp_path):
     node = make_node()
-    environment = {}
-    if "SQUORUM_TLS_KEY" not in node.environment:
-        folder = keys.make_certificates(tmp_path / "tls", "node", "127.0.0.1")
-        node.environment |= {
-            "SQUORUM_TLS_CERTIFICATE": str(folder / "node.pem"),
-            "SQUORUM_TLS_KEY": str(folder / "node-key.pem"),
-            "SQUORUM_REQUIRE_TLS": "false",
-        }
-        environment["NODE_EXTRA_CA_CERTS"] = str(folder / "ca.pem")
-    public_url = node.environment["SQUORUM_PUBLIC_URL"] = f"https://127.0.0.1:{node.port}"
-    node.start()
+    validate = start_for_validator(node, tmp_path)
     topic, sqs = (
         Topic(sns_at(node.endpoint), "t"),
         client.sqs(node.endpoint, account=OTHER_ACCOUNTS[0]),
@@ -91,15 +78,8 @@ def test_the_validator_of_aws_accepts_signatures(make_node, tmp_path):
         topic.publish_batch({"Message": 'grüße\n"'}, {"Subject": "true"})
     bodies = inbox.bodies()
     assert [json.loads(body)["SignatureVersion"] for body in bodies] == ["1", "1", "2", "2"]
-    command = [
-        "node",
-        "validate.js",
-        confirmation,
-        *bodies,
-        bodies[-1].replace('"true"', '"forged"'),
-    ]
-    said = clients.run(command, public_url, clients.PROGRAMS / "javascript", **environment)
-    assert said.splitlines() == ["valid"] * 5 + ["The message signature is invalid."]
+    said = validate(confirmation, *bodies, bodies[-1].replace('"true"', '"forged"'))
+    assert said == ["valid"] * 5 + ["The message signature is invalid."]
 
 
 @pytest.mark.every_client
