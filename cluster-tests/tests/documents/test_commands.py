@@ -9,7 +9,6 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -17,8 +16,8 @@ import pytest
 from squorum_tests import needs
 from squorum_tests.machines import network
 from squorum_tests.marks import marked
-from squorum_tests.nodes.node import CLUSTER_SECRET, ERROR_LINE, binary
-from squorum_tests.programs import clients
+from squorum_tests.nodes.node import CLUSTER_SECRET, ERROR_LINE
+from squorum_tests.programs.background import process_group
 from squorum_tests.programs.documents import blocks, commands, fenced, shown, split_commands
 from squorum_tests.repository import ROOT
 from squorum_tests.waiting import wait_for
@@ -65,27 +64,6 @@ TO_JOBS_DEAD = {"deadLetterTargetArn": "arn:aws:sqs:us-east-1:000000000000:jobs-
 pytestmark = needs.NAMESPACES
 
 
-@pytest.fixture
-def environment(tmp_path) -> dict[str, str]:
-    """Puts the binary under test, the AWS CLI and a Python with boto3 on the PATH."""
-    directory = tmp_path / "bin"
-    directory.mkdir()
-    (directory / "squorum").symlink_to(binary("squorum", "SQUORUM_BINARY"))
-    (directory / "aws").symlink_to(clients.INSTALLED / "awscli/bin/aws")
-    path = (str(directory), str(Path(sys.executable).parent), network.path())
-    return {
-        **{name: value for name, value in os.environ.items() if not name.startswith("AWS_")},
-        "AWS_CONFIG_FILE": os.devnull,
-        "AWS_SHARED_CREDENTIALS_FILE": os.devnull,
-        "AWS_EC2_METADATA_DISABLED": "true",
-        "PATH": ":".join(path),
-        "SQUORUM_BINARY": str(directory / "squorum"),
-        "SQUORUM_DATA_DIR": "data",
-        "NO_COLOR": "1",
-        "TMPDIR": str(tmp_path),
-    }
-
-
 class Machine:
     """A shell in a namespace of its own, with a working directory of its own."""
 
@@ -118,23 +96,10 @@ class Machine:
     def running(self, line: str):
         """Ends the command by what Ctrl-C sends to everything that it started."""
         log_path = self.directory / "log"
-        with log_path.open("wb") as log:
-            process = subprocess.Popen(
-                [*self._command, line],
-                cwd=ROOT,
-                env=self._environment,
-                stdin=subprocess.DEVNULL,
-                stdout=log,
-                stderr=subprocess.STDOUT,
-                start_new_session=True,
-            )
-        try:
+        with process_group([*self._command, line], ROOT, self._environment, log_path) as process:
             yield
             os.killpg(process.pid, signal.SIGINT)
             process.wait(30)
-        finally:
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(process.pid, signal.SIGKILL)
         errors = [line for line in log_path.read_text().splitlines() if ERROR_LINE.search(line)]
         assert errors == []
 

@@ -3,6 +3,7 @@
 import pytest
 
 from squorum_tests.parity.facts import SOURCES, all_facts, exists, naming_tests
+from squorum_tests.parity.numbered_facts import facts_named_by, facts_that_need_a_test
 
 pytestmark = pytest.mark.core
 
@@ -29,3 +30,10 @@ def test_tests_name_facts_that_exist():
 def test_tests_that_facts_name_exist():
     named = {test for fact in FACTS for test in fact.tests}
     assert [test for test in sorted(named) if not exists(test)] == []
+
+
+@pytest.mark.parametrize(
+    ("mark", "file"), [("sns", "sns_facts.toml"), ("lambda_fact", "lambda_facts.toml")]
+)
+def test_every_numbered_fact_is_tested_or_not_imitated(mark, file):
+    assert facts_named_by(mark) == facts_that_need_a_test(file)

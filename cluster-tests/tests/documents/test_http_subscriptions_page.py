@@ -1,20 +1,15 @@
 """Runs the commands of docs/develop/http-subscriptions.md and examples/webhook as printed, in a network
 namespace where the ports are free."""
 
-import contextlib
 import json
-import os
-import signal
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
 from squorum_tests import needs
 from squorum_tests.machines import network
-from squorum_tests.nodes.node import ERROR_LINE, binary, without_settings
-from squorum_tests.programs import clients
+from squorum_tests.nodes.node import ERROR_LINE
+from squorum_tests.programs.background import run_group
 from squorum_tests.programs.documents import blocks
 from squorum_tests.repository import ROOT
 
@@ -26,39 +21,14 @@ STOP_NODE = "kill $node; wait $node"
 pytestmark = needs.NAMESPACES
 
 
-def run(directory: Path, *steps: str) -> str:
+def run(directory: Path, environment: dict[str, str], *steps: str) -> str:
     """Runs the steps in one shell at the root of the repository, and returns their output."""
-    programs = directory / "bin"
-    programs.mkdir()
-    (programs / "squorum").symlink_to(binary("squorum", "SQUORUM_BINARY"))
-    (programs / "aws").symlink_to(clients.INSTALLED / "awscli/bin/aws")
-    inherited = without_settings(os.environ).items()
-    environment = {
-        **{name: value for name, value in inherited if not name.startswith("AWS_")},
-        "AWS_CONFIG_FILE": os.devnull,
-        "AWS_SHARED_CREDENTIALS_FILE": os.devnull,
-        "AWS_EC2_METADATA_DISABLED": "true",
-        "PATH": f"{programs}:{Path(sys.executable).parent}:{network.path()}",
-        "PYTHONDONTWRITEBYTECODE": "1",
-        "SQUORUM_BINARY": str(programs / "squorum"),
-        "SQUORUM_DATA_DIR": str(directory / "data"),
-        "NO_COLOR": "1",
-        "TMPDIR": str(directory),
-    }
     output_path = directory / "output"
-    with network.Network(1) as machines, output_path.open("wb") as output:
+    with network.Network(1) as machines:
         command = [*machines.enter(0), "bash", "-euc", "\n".join(steps)]
-        shell = subprocess.Popen(
-            command, cwd=ROOT, env=environment, stdout=output, stderr=output, start_new_session=True
-        )
-        try:
-            with contextlib.suppress(subprocess.TimeoutExpired):
-                shell.wait(240)
-        finally:
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(shell.pid, signal.SIGKILL)
+        code = run_group(command, ROOT, environment, output_path, 240)
     log = (directory / "node.log").read_text()
-    assert shell.wait() == 0, output_path.read_text() + log
+    assert code == 0, output_path.read_text() + log
     assert [line for line in log.splitlines() if ERROR_LINE.search(line)] == []
     return output_path.read_text()
 
@@ -71,7 +41,7 @@ def until_printed(line: str) -> str:
     return f"until grep -qxF '{line.strip()}' $TMPDIR/output; do sleep 0.05; done"
 
 
-def test_the_page(tmp_path):
+def test_the_page(tmp_path, environment):
     serve, receiver, subscribe, publish, *policies, restart, function = blocks(PAGE, "sh")
     listening, confirmed, stored = map(until_printed, blocks(PAGE, "text"))
     list_subscriptions = (
@@ -79,6 +49,7 @@ def test_the_page(tmp_path):
     )
     run(
         tmp_path,
+        environment,
         *(start_node(serve), f"{receiver.strip()} &", listening),
         *(subscribe, confirmed, publish, stored, *policies),
         *(STOP_NODE, start_node(restart), function, list_subscriptions),
@@ -88,11 +59,13 @@ def test_the_page(tmp_path):
 
 
 @pytest.mark.documented("SQUORUM_PUSH_ALLOW=", "python examples/webhook/")
-def test_the_webhook_example(tmp_path):
+def test_the_webhook_example(tmp_path, environment):
     serve, example = blocks(EXAMPLE, "sh")
     (shown,) = blocks(EXAMPLE, "text")
     # The binary under test has already been built.
-    printed = run(tmp_path, start_node(serve.replace("make", "make -o build")), example)
+    printed = run(
+        tmp_path, environment, start_node(serve.replace("make", "make -o build")), example
+    )
 
     def lines(text: str) -> list[str]:
         return sorted(line.partition(", see ")[0] for line in text.splitlines())

@@ -3,10 +3,7 @@
 import contextlib
 import re
 import subprocess
-import sys
-from pathlib import Path
 
-from squorum_tests.nodes.node import binary
 from squorum_tests.programs import clients
 from squorum_tests.programs.background import ended_by_a_signal
 from squorum_tests.programs.documents import blocks
@@ -24,18 +21,13 @@ def masked(output: str) -> set[str]:
 
 
 def test_an_application_is_run_and_fixed_without_a_restart(own_node, tmp_path):
-    programs, project = tmp_path / "bin", tmp_path / "project"
-    programs.mkdir()
+    programs, project = clients.link_programs(tmp_path / "bin"), tmp_path / "project"
     project.mkdir()
-    (programs / "squorum").symlink_to(binary("squorum", "SQUORUM_BINARY"))
     admin = f"{encryption.scheme()}://{own_node.place.host}:{own_node.admin_port}"
     environment = clients.environment(
-        own_node.endpoint,
-        SQUORUM_ADMIN=admin,
-        AWS_EC2_METADATA_DISABLED="true",
-        PYTHONDONTWRITEBYTECODE="",
+        own_node.endpoint, SQUORUM_ADMIN=admin, PYTHONDONTWRITEBYTECODE=""
     )
-    environment["PATH"] = f"{programs}:{Path(sys.executable).parent}:{environment['PATH']}"
+    environment["PATH"] = f"{programs}:{environment['PATH']}"
 
     def run(script: str) -> str:
         command = ["bash", "-euc", script]

@@ -9,7 +9,8 @@ import tomllib
 import pytest
 
 from squorum_tests.nodes.cluster import Cluster
-from squorum_tests.nodes.node import Node, binary
+from squorum_tests.nodes.commands import run_as_user
+from squorum_tests.nodes.node import Node
 from squorum_tests.programs.documents import blocks, shown
 from squorum_tests.repository import ROOT
 from squorum_tests.sqs.queue import queue_on
@@ -108,10 +109,8 @@ def test_configuration_examples_are_accepted(tmp_path):
     examples = blocks("docs/deploy/dns-and-proxies.md", "toml")
     assert examples
     for example in examples:
-        file = tmp_path / "squorum.toml"
-        file.write_text(example)
-        check = [binary("squorum", "SQUORUM_BINARY"), "config", "check", file]
-        done = subprocess.run(check, capture_output=True, text=True, timeout=60)
+        (tmp_path / "squorum.toml").write_text(example)
+        done = run_as_user(tmp_path, "config", "check", "squorum.toml")
         assert done.returncode == 0, example + done.stderr
 
 
