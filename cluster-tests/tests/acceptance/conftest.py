@@ -4,6 +4,7 @@ is marked `one_protocol` and runs over JSON alone."""
 import pytest
 
 from squorum_tests.sqs import client
+from squorum_tests.sqs.raw_http import RawConnection
 
 
 def pytest_generate_tests(metafunc):
@@ -15,3 +16,14 @@ def pytest_generate_tests(metafunc):
 @pytest.fixture
 def sqs(node, protocol):
     return client.sqs(node.endpoint, protocol=protocol)
+
+
+@pytest.fixture
+def sqs_of_own(own_node):
+    return client.sqs(own_node.endpoint)
+
+
+@pytest.fixture
+def wire(node):
+    with RawConnection(node.port) as connection:
+        yield connection

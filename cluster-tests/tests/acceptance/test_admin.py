@@ -9,17 +9,11 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from squorum_tests.nodes.node import binary, free_port
-from squorum_tests.sqs import client
 from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.core
 
 SERIES = re.compile(r"^[a-z_]+(\{[^{}]*\})? [-+0-9.eE]+$|^[a-z_]+\{le=\"\+Inf\"[^{}]*\} [0-9]+$")
-
-
-@pytest.fixture
-def sqs_of_own(own_node):
-    return client.sqs(own_node.endpoint)
 
 
 def squorum(*arguments: str) -> subprocess.CompletedProcess:

@@ -250,17 +250,11 @@ def test_conflicts_over_several_calls(queue, fifo):
 
 
 @pytest.mark.fact("attribute.content-deduplication")
-@pytest.mark.parametrize(
-    ("name", "given"),
-    [
-        ("SqsManagedSseEnabled", ("True", "TRUE", "true", "fAlSe", "False")),
-        ("ContentBasedDeduplication", ("True", "TRUE", "true", "fAlSe", "False")),
-    ],
-)
-def test_booleans_in_any_case(fifo, name, given):
+@pytest.mark.parametrize("name", ["SqsManagedSseEnabled", "ContentBasedDeduplication"])
+def test_booleans_in_any_case(fifo, name):
     """Lower case is what is answered."""
     made = fifo()
-    for text in given:
+    for text in ("True", "TRUE", "true", "fAlSe", "False"):
         made.set(**{name: text})
         assert made.attributes(name) == {name: text.lower()}
 

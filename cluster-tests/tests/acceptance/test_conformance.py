@@ -1,14 +1,12 @@
 """SQS behavior recorded in `behavioral/sqs` of github.com/aws/aws-emulator-evaluation-suite."""
 
-import hashlib
 import json
-import struct
 
 import pytest
 
 from squorum_tests.sqs import client, redrive
 from squorum_tests.sqs.policies import allow, document
-from squorum_tests.sqs.queue import Queue, refused
+from squorum_tests.sqs.queue import Queue, attributes_md5, refused
 from squorum_tests.sqs.topic import queue_at, typed
 
 pytestmark = pytest.mark.one_protocol
@@ -118,28 +116,20 @@ def test_policy_is_returned_in_normalized_form(queue):
     assert json.loads(made.attributes("Policy")["Policy"]) == expected
 
 
-def md5_of_numbers(numbers: dict[str, str]) -> str:
-    def field(text: str) -> bytes:
-        return struct.pack(">I", len(text)) + text.encode()
-
-    parts = (
-        field(name) + field("Number") + b"\1" + field(numbers[name]) for name in sorted(numbers)
-    )
-    return hashlib.md5(b"".join(parts)).hexdigest()
-
-
 @pytest.mark.fact("message.number")
 def test_numbers_are_normalized_and_each_digest_matches_its_own_values(queue):
     sent = {"a": "1e3", "b": "+01.500", "c": "-12.5"}
     returned = {"a": "1000", "b": "1.5", "c": "-12.5"}
     attributes = {name: {"DataType": "Number", "StringValue": it} for name, it in sent.items()}
     made = queue(VisibilityTimeout=0)
-    assert made.send(MessageAttributes=attributes)["MD5OfMessageAttributes"] == md5_of_numbers(sent)
+    assert made.send(MessageAttributes=attributes)["MD5OfMessageAttributes"] == attributes_md5(
+        attributes
+    )
     for names in (["a", "b", "c"], ["a"]):
         message = made.receive_one(MessageAttributeNames=names)
         found = {name: it["StringValue"] for name, it in message["MessageAttributes"].items()}
         assert found == {name: returned[name] for name in names}
-        assert message["MD5OfMessageAttributes"] == md5_of_numbers(found)
+        assert message["MD5OfMessageAttributes"] == attributes_md5(message["MessageAttributes"])
     with refused("InvalidParameterValue", "…between 10^-128 and 10^126…"):
         made.send(MessageAttributes={"a": {"DataType": "Number", "StringValue": "1e127"}})
 

@@ -16,10 +16,10 @@ pytestmark = pytest.mark.core
 KIND = {"kind": {"DataType": "String", "StringValue": "poison"}}
 
 
-def until_moved(source, dead, wait=5):
+def until_moved(source, dead):
     """Receives from a source that gives nothing any more, then the message that was moved."""
     assert source.receive() == []
-    return dead.receive_one(wait=wait)
+    return dead.receive_one(wait=5)
 
 
 @pytest.mark.fact(

@@ -1,24 +1,18 @@
 """The health check on the SQS port."""
 
-import http.client
-
 import pytest
 
 from squorum_tests.nodes.node import Node
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.signatures import Request
 
 pytestmark = pytest.mark.core
 
 
 def get(node: Node, target: str, method: str = "GET") -> tuple[int, str]:
-    connection = http.client.HTTPConnection(node.place.host, node.port, timeout=30)
-    try:
-        connection.request(method, target)
-        response = connection.getresponse()
-        return response.status, response.read().decode()
-    finally:
-        connection.close()
+    answer = Request(method, f"{node.place.host}:{node.port}", target).send()
+    return answer.status, answer.body.decode()
 
 
 def test_it_needs_no_signature(closed_node):

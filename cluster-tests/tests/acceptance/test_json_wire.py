@@ -5,15 +5,9 @@ import base64
 import pytest
 
 from squorum_tests.sqs.client import ACCOUNT
-from squorum_tests.sqs.raw_http import RawConnection, request_bytes
+from squorum_tests.sqs.raw_http import request_bytes
 
 pytestmark = pytest.mark.core
-
-
-@pytest.fixture
-def wire(node):
-    with RawConnection(node.port) as connection:
-        yield connection
 
 
 @pytest.fixture

@@ -1,13 +1,15 @@
 """Long polling: what wakes it, what it returns, how it ends."""
 
-import json
+import contextlib
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.redrive import redrive_policy
 from squorum_tests.workloads.promptness import LATE_SECONDS_MAX, assert_prompt, best_of_three
 
 # How late a wake-up may be. It is no speed test: a poll that is not woken comes a second or more late.
@@ -172,9 +174,7 @@ def test_returned_head_of_a_group_wakes(fifo, poll):
 def test_dead_letter_and_its_redrive_wake(queue, poll, sqs):
     """What is moved to a queue is as good as sent."""
     dead = queue()
-    target = dead.attributes("QueueArn")["QueueArn"]
-    policy = json.dumps({"deadLetterTargetArn": target, "maxReceiveCount": 1})
-    source = queue(RedrivePolicy=policy, VisibilityTimeout=0)
+    source = queue(RedrivePolicy=redrive_policy(dead), VisibilityTimeout=0)
     source.send("poison")
     source.receive_one()
     waiting = poll(dead, VisibilityTimeout=0)
@@ -183,7 +183,7 @@ def test_dead_letter_and_its_redrive_wake(queue, poll, sqs):
     assert_woken(waiting, moved, ["poison"])
     waiting = poll(source)
     moved = time.monotonic()
-    sqs.start_message_move_task(SourceArn=target)
+    sqs.start_message_move_task(SourceArn=dead.arn)
     assert waiting.bodies() == ["poison"]
     # A task moves in steps; a poll that nobody woke would have waited to its end.
     assert waiting.ended - moved < LATE_SECONDS_MAX
@@ -203,42 +203,23 @@ def test_each_message_wakes_one(queue, poll):
 def test_deleted_queue_ends_the_poll(queue):
     """The poll answers empty or says that the queue is gone; it does not hang."""
     made = queue()
-    outcome: list = []
-
-    def receive():
-        try:
-            outcome.append(made.receive(wait=20))
-        except made.sqs.exceptions.QueueDoesNotExist:
-            outcome.append([])
-
-    thread = threading.Thread(target=receive, daemon=True)
-    thread.start()
-    time.sleep(0.3)
-    made.delete_queue()
-    thread.join(25)
-    assert outcome == [[]]
+    with ThreadPoolExecutor(1) as pool:
+        waiting = pool.submit(made.receive, wait=20)
+        time.sleep(0.3)
+        made.delete_queue()
+        with contextlib.suppress(made.sqs.exceptions.QueueDoesNotExist):
+            assert waiting.result(25) == []
 
 
 @pytest.mark.one_protocol
 @best_of_three
 def test_many_polls_on_many_queues(node, queue, poll):
     """Waiting costs nothing that others need: with a hundred polls open, a send is still prompt."""
-    parked = [poll_later(node, queue()) for _ in range(100)]
-    made = queue()
-    waiting = poll(made)
-    sent = time.monotonic()
-    made.send("through")
-    assert_woken(waiting, sent, ["through"])
-    for thread in parked:
-        thread.join(30)
-
-
-def poll_later(node, made) -> threading.Thread:
-    sqs = client.sqs(node.endpoint)
-    thread = threading.Thread(
-        target=sqs.receive_message,
-        kwargs={"QueueUrl": made.url, "WaitTimeSeconds": 8},
-        daemon=True,
-    )
-    thread.start()
-    return thread
+    with ThreadPoolExecutor(100) as parked:
+        for _ in range(100):
+            parked.submit(Queue(client.sqs(node.endpoint), queue().url).receive, wait=8)
+        made = queue()
+        waiting = poll(made)
+        sent = time.monotonic()
+        made.send("through")
+        assert_woken(waiting, sent, ["through"])

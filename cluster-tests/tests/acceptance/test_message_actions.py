@@ -7,7 +7,7 @@ import pytest
 
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue, create_queue
-from squorum_tests.sqs.redrive import send_dead_letters
+from squorum_tests.sqs.redrive import ended_task, send_dead_letters
 from squorum_tests.sqs.selected import Browser, dead_letter_all
 from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import arn
@@ -159,11 +159,9 @@ def test_a_redrive_does_not_count_toward_a_running_move_task(node, queue):
 
     redriven = browser.act("redrive", selected, destination=other.arn).count("done")
 
-    def task() -> dict:
-        return dead.sqs.list_message_move_tasks(SourceArn=dead.arn)["Results"][0]
-
-    wait_for(lambda: task()["Status"] == "COMPLETED")
-    assert task()["ApproximateNumberOfMessagesMoved"] == source.counters()[0] == 10 - redriven
+    task = ended_task(dead.sqs, dead.arn)
+    assert task["Status"] == "COMPLETED"
+    assert task["ApproximateNumberOfMessagesMoved"] == source.counters()[0] == 10 - redriven
     wait_for(lambda: other.counters()[0] == redriven)
 
 

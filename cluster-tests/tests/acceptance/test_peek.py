@@ -3,24 +3,23 @@ and nothing of a queue changes by it."""
 
 import base64
 import json
-import os
 import subprocess
 import time
 import urllib.parse
 
 import pytest
 
-from squorum_tests.nodes.node import binary
+from squorum_tests.nodes.cluster import Cluster, output_of
 from squorum_tests.sqs import client, overflow
 from squorum_tests.sqs.bulk import send_all
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, create_queue
+from squorum_tests.sqs.selected import Browser
 from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.one_protocol
 
 MESSAGES = 1_200
 PAGE = 100
-PAGES_MAX = 1_000
 KIND = {"kind": {"DataType": "String", "StringValue": "order"}}
 SEAL = {"seal": {"DataType": "Binary", "BinaryValue": b"\xff\x00"}}
 
@@ -30,8 +29,7 @@ def look(node):
     """Answers what `GET /queues/…/messages` does, as status and JSON or text."""
 
     def get(name: str, account: str = client.ACCOUNT, **parameters) -> tuple[int, dict | str]:
-        query = urllib.parse.urlencode({key.replace("__", "."): v for key, v in parameters.items()})
-        path = f"/queues/{account}/{name}/messages?{query}"
+        path = f"/queues/{account}/{name}/messages?{urllib.parse.urlencode(parameters)}"
         status, text = node.admin_get(path, timeout_seconds=30)
         return status, json.loads(text) if status == 200 else text.strip()
 
@@ -39,21 +37,14 @@ def look(node):
 
 
 @pytest.fixture
-def found(look):
+def found(node):
     """All messages of a state, page by page, each page within its limit."""
 
-    def gather(name: str, limit: int = PAGE, **parameters) -> list[dict]:
-        messages: list[dict] = []
-        token: dict[str, str] = {}
-        for _ in range(PAGES_MAX):
-            status, answer = look(name, limit=limit, **token, **parameters)
-            assert status == 200, answer
-            assert len(answer["messages"]) <= limit
-            messages += answer["messages"]
-            if answer["next_token"] is None:
-                return messages
-            token = {"token": answer["next_token"]}
-        raise AssertionError("the pages do not end")
+    def gather(queue: Queue, limit: int = PAGE, **parameters) -> list[dict]:
+        parameters = {key.replace("__", "."): value for key, value in parameters.items()}
+        pages = Browser(node, queue).pages("messages", limit=limit, **parameters)
+        assert all(len(page["messages"]) <= limit for page in pages)
+        return [message for page in pages for message in page["messages"]]
 
     return gather
 
@@ -63,14 +54,7 @@ def bodies(messages: list[dict]) -> list[str]:
 
 
 def squorum(node, *arguments: str) -> subprocess.CompletedProcess:
-    place = node.place
-    return subprocess.run(
-        [str(binary("squorum", "SQUORUM_BINARY")), "queue", "peek", *arguments],
-        env={**os.environ, "SQUORUM_ADMIN": f"http://{place.host}:{place.admin_port}"},
-        capture_output=True,
-        text=True,
-        timeout=90,
-    )
+    return Cluster([node]).command(0, "queue", "peek", *arguments)
 
 
 @pytest.mark.core
@@ -78,7 +62,7 @@ def test_shows_what_a_receive_would_and_leaves_it_to_that(queue, found):
     made = queue(VisibilityTimeout=600)
     sent = made.send("hello ü", MessageAttributes={**KIND, **SEAL}, MessageGroupId="tenant")
     for _ in range(3):
-        (seen,) = found(made.name)
+        (seen,) = found(made)
 
     assert made.counters() == (1, 0, 0)
     received = made.receive_one()
@@ -106,13 +90,13 @@ def test_every_state(queue, found):
     made.send("free")
     before = made.counters()
 
-    assert bodies(found(made.name)) == ["free"]
-    (in_flight,) = found(made.name, state="in-flight")
+    assert bodies(found(made)) == ["free"]
+    (in_flight,) = found(made, state="in-flight")
     assert in_flight["Body"] == "taken"
     assert in_flight["Attributes"] == taken["Attributes"]
     # A time of the node is whole milliseconds.
     assert int(began * 1000) <= in_flight["VisibleAt"] - 600_000 <= time.time() * 1000
-    (delayed,) = found(made.name, state="delayed")
+    (delayed,) = found(made, state="delayed")
     assert delayed["Body"] == "later"
     sent_at = int(delayed["Attributes"]["SentTimestamp"])
     assert delayed["VisibleAt"] == sent_at + 600_000
@@ -125,9 +109,9 @@ def test_a_look_ends_no_visibility_timeout_and_begins_none(queue, found):
     made.send("a")
     began = time.monotonic()
     first = made.receive_one()
-    wait_for(lambda: not found(made.name, state="in-flight"))
+    wait_for(lambda: not found(made, state="in-flight"))
     assert time.monotonic() - began >= 2
-    assert bodies(found(made.name)) == ["a"]
+    assert bodies(found(made)) == ["a"]
     second = made.receive_one(wait=0)
     assert second["Attributes"]["ApproximateReceiveCount"] == "2"
     assert second["ReceiptHandle"] != first["ReceiptHandle"]
@@ -140,7 +124,7 @@ def test_a_fifo_queues_order_is_that_of_its_groups(fifo, found):
         made.send(body, group=f"g{int(body) % 2}", id=body)
     made.receive(maximum=3)
 
-    visible, in_flight = found(made.name, limit=3), found(made.name, state="in-flight")
+    visible, in_flight = found(made, limit=3), found(made, state="in-flight")
     assert sorted(bodies(visible) + bodies(in_flight)) == expected
     assert bodies(visible) == sorted(bodies(visible))
     numbers = [int(message["Attributes"]["SequenceNumber"]) for message in visible]
@@ -153,34 +137,21 @@ def test_a_fifo_queues_order_is_that_of_its_groups(fifo, found):
     assert [m["Body"] for m in again] == sorted(m["Body"] for m in again)
 
 
-def test_pages_over_all_partitions_show_each_message_once(make_cluster):
-    cluster = make_cluster()
-    cluster.start()
+def test_pages_over_all_partitions_show_each_message_once(cluster):
     cluster.wait_until_well()
-    sqs = client.sqs_of_users(cluster.endpoints[0])
-    sqs.create_queue(QueueName="paged")
-    url = sqs.get_queue_url(QueueName="paged")["QueueUrl"]
+    paged = create_queue(client.sqs_of_users(cluster.endpoints[0]), "paged")
     tags = [f"m{n}" for n in range(MESSAGES)]
-    send_all(cluster.endpoints[0], Queue(sqs, url), tags)
-    tags += overflow.spread(cluster.nodes, cluster.nodes[0], Queue(sqs, url))
+    send_all(cluster.endpoints[0], paged, tags)
+    tags += overflow.spread(cluster.nodes, cluster.nodes[0], paged)
 
     for node in cluster.nodes:
-        found, partitions, token = [], set(), ""
-        while token is not None:
-            query = f"limit={PAGE}" + (f"&token={token}" if token else "")
-            path = f"/queues/{client.ACCOUNT}/paged/messages?{query}"
-            status, text = node.admin_get(path, timeout_seconds=30)
-            assert status == 200, text
-            answer = json.loads(text)
-            found += answer["messages"]
-            partitions |= {message["Partition"] for message in answer["messages"]}
-            token = answer["next_token"]
-        assert len({it["MessageId"] for it in found}) == len(found) == Queue(sqs, url).counters()[0]
+        pages = Browser(node, paged).pages("messages", limit=PAGE)
+        found = [message for page in pages for message in page["messages"]]
+        assert len({it["MessageId"] for it in found}) == len(found) == paged.counters()[0]
         assert {it["Body"].split("|", 1)[0] for it in found} == set(tags)
-        assert len(partitions) > 1
-    shown = cluster.command(1, "queue", "peek", "paged", "--limit", "1000", "-o", "json")
-    assert shown.returncode == 0, shown.stderr
-    assert len(json.loads(shown.stdout)["messages"]) == 1000
+        assert len({it["Partition"] for it in found}) > 1
+    shown = output_of(cluster.nodes[1], "queue", "peek", "paged", "--limit", "1000", "-o", "json")
+    assert len(json.loads(shown)["messages"]) == 1000
 
 
 def test_filters(queue, found):
@@ -191,14 +162,14 @@ def test_filters(queue, found):
         made.send(f"number {number:02} häßlich", MessageAttributes=attributes)
     orders = [f"number {number:02} häßlich" for number in range(0, 30, 3)]
 
-    assert bodies(found(made.name, attribute__kind="order")) == orders
-    assert bodies(found(made.name, limit=4, attribute__kind="order")) == orders
-    assert bodies(found(made.name, body="r 27 hä")) == ["number 27 häßlich"]
-    assert found(made.name, body="r 28", attribute__kind="order") == []
-    assert bodies(found(made.name, body="number 0", attribute__kind="order")) == orders[:4]
-    assert len(found(made.name, attribute__ApproximateReceiveCount="0")) == 30
-    assert found(made.name, attribute__kind="ORDER") == []
-    assert found(made.name, attribute__none="") == []
+    assert bodies(found(made, attribute__kind="order")) == orders
+    assert bodies(found(made, limit=4, attribute__kind="order")) == orders
+    assert bodies(found(made, body="r 27 hä")) == ["number 27 häßlich"]
+    assert found(made, body="r 28", attribute__kind="order") == []
+    assert bodies(found(made, body="number 0", attribute__kind="order")) == orders[:4]
+    assert len(found(made, attribute__ApproximateReceiveCount="0")) == 30
+    assert found(made, attribute__kind="ORDER") == []
+    assert found(made, attribute__none="") == []
 
 
 def test_what_cannot_be_shown(queue, fifo, look):

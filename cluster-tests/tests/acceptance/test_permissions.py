@@ -1,7 +1,7 @@
 """The policies that AddPermission and RemovePermission store. tests/security covers enforcement."""
 
 import json
-import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -184,12 +184,8 @@ def test_permissions_at_the_same_time(shared):
     """None is lost, whatever else changes meanwhile."""
     made = shared()
     labels = [f"l{number}" for number in range(16)]
-    calls = [threading.Thread(target=made.allow, args=(label,)) for label in labels]
-    calls += [
-        threading.Thread(target=made.set, kwargs={"DelaySeconds": number}) for number in range(4)
-    ]
-    for call in calls:
-        call.start()
-    for call in calls:
-        call.join()
+    with ThreadPoolExecutor(20) as pool:
+        calls = [pool.submit(made.allow, label) for label in labels]
+        calls += [pool.submit(made.set, DelaySeconds=number) for number in range(4)]
+    assert [call.exception() for call in calls] == [None] * 20
     assert sorted(it["Sid"] for it in made.policy()["Statement"]) == sorted(labels)

@@ -7,17 +7,10 @@ import pytest
 
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.query_model import NAMESPACE
-from squorum_tests.sqs.raw_http import RawConnection
 
 pytestmark = pytest.mark.core
 
 VERSION = {"Version": "2012-11-05"}
-
-
-@pytest.fixture
-def wire(node):
-    with RawConnection(node.port) as connection:
-        yield connection
 
 
 @pytest.fixture

@@ -9,17 +9,13 @@ import pytest
 from squorum_tests.nodes.shell import Shell
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import create_queue
+from squorum_tests.sqs.redrive import redrive_policy
 from squorum_tests.waiting import wait_for
 
 pytestmark = pytest.mark.one_protocol
 
 # Consumers that keep up have received a message by then.
 WAIT_MAX_SECONDS = 60
-
-
-@pytest.fixture
-def sqs_of_own(own_node):
-    return client.sqs(own_node.endpoint)
 
 
 @pytest.fixture
@@ -71,8 +67,9 @@ def test_the_one_queue_of_many_without_a_consumer_comes_first(sqs_of_own, squoru
 @pytest.mark.core
 def test_dead_letters_are_a_problem_of_both_queues(sqs_of_own, squorum):
     dead = create_queue(sqs_of_own, "dead")
-    policy = {"deadLetterTargetArn": dead.arn, "maxReceiveCount": "1"}
-    url = use(sqs_of_own, "poisoned", RedrivePolicy=json.dumps(policy), VisibilityTimeout="0")
+    url = use(
+        sqs_of_own, "poisoned", RedrivePolicy=redrive_policy(dead, "1"), VisibilityTimeout="0"
+    )
     sqs_of_own.send_message(QueueUrl=url, MessageBody="poison")
     assert "Messages" in sqs_of_own.receive_message(QueueUrl=url)
     assert "Messages" not in sqs_of_own.receive_message(QueueUrl=url)
