@@ -2,9 +2,10 @@
 
 import pytest
 
-from squorum_tests.sqs import access_keys
+from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import AccessKey
 from squorum_tests.sqs.identities import new_user
+from squorum_tests.sqs.queue import Queue
 
 
 @pytest.fixture(autouse=True)
@@ -46,3 +47,9 @@ def user(iam, unique):
         return new_user(iam, name or unique(), *statements)
 
     return make
+
+
+@pytest.fixture
+def used_by(node):
+    """Returns a queue as the owner of another key uses it."""
+    return lambda queue, key: Queue(client.of_service("sqs", node.endpoint, key), queue.url)

@@ -18,7 +18,7 @@ from squorum_tests.sqs.every_action import calls, json_call
 from squorum_tests.sqs.identities import new_user, session_of
 from squorum_tests.sqs.policies import allow, trust
 from squorum_tests.sqs.queue import Queue, code_of, create_queue
-from squorum_tests.sqs.signatures import Request, Signer
+from squorum_tests.sqs.signatures import Request, Signer, admin_request, call_admin
 from squorum_tests.sqs.topic import Topic, queue_arn
 from squorum_tests.waiting import wait_for
 
@@ -100,14 +100,10 @@ def test_every_action_of_sqs_but_those_on_messages(audited, log):
 
 def test_the_admin_port_has_lines_too(audited, log):
     """Who secures the cluster, changes its members, or tries to."""
-    host = f"{audited.place.host}:{audited.admin_port}"
-    json_body = {"headers": {"content-type": "application/json"}, "body": b"{}"}
-    assert Request("GET", host, "/status").send().status == 401
-    stranger = Signer(AccessKey("stranger", MARKER), service="squorum")
-    assert stranger.sign(Request("POST", host, "/nodes", **json_body)).send().status == 403
-    step = {**json_body, "body": b'{"step": "new-root-key", "account": "000000000000"}'}
-    request = Request("POST", host, "/access", **step).having(**audited.owner_headers())
-    assert request.send().status == 200
+    assert admin_request(audited, "/status").send().status == 401
+    assert call_admin(AccessKey("stranger", MARKER), audited, "/nodes", {}).status == 403
+    request = admin_request(audited, "/access", {"step": "new-root-key", "account": "000000000000"})
+    assert request.having(**audited.owner_headers()).send().status == 200
     wait_for(lambda: len(log.read_text().splitlines()) >= 3)
 
 
@@ -218,8 +214,7 @@ def test_denials_and_failed_signatures_are_counted(audited):
         code_of(client.of_service("sqs", audited.endpoint, key).list_queues)
         code_of(client.of_service("sns", audited.endpoint, key).list_topics)
         code_of(client.of_service("iam", audited.endpoint, key).list_users)
-        request = Request("GET", f"{audited.place.host}:{audited.admin_port}", "/queues")
-        Signer(key, service="squorum").sign(request).send()
+        call_admin(key, audited, "/queues")
         assert audited.metric(name, reason=reason) == 4
 
 

@@ -10,9 +10,9 @@ from squorum_tests.nodes import keys
 from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.nodes.node import Node
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
-from squorum_tests.sqs.identities import new_user
+from squorum_tests.sqs.identities import new_user, printed_key
 from squorum_tests.sqs.policies import allow
-from squorum_tests.sqs.signatures import Request, Signer
+from squorum_tests.sqs.signatures import call_admin
 from squorum_tests.waiting import wait_for
 
 REMEDIES = ("--master-key-file", "squorum:BackupSecrets")
@@ -29,8 +29,7 @@ def add_user(node: Node, *arguments: str):
 
 def backups_of(added, path) -> Repository:
     assert added.returncode == 0, added.stderr
-    printed = json.loads(added.stdout)
-    return backups_with(AccessKey(printed["access_key_id"], printed["secret_access_key"]), path)
+    return backups_with(printed_key(json.loads(added.stdout)), path)
 
 
 def backups_with(key: AccessKey, path) -> Repository:
@@ -38,16 +37,9 @@ def backups_with(key: AccessKey, path) -> Repository:
     return Repository(path, path.parent, **no_owner_token, **key.environment)
 
 
-def call(node: Node, key: AccessKey, path: str, body: dict | None = None, /, **query: str):
-    host, headers = f"127.0.0.1:{node.admin_port}", {"content-type": "application/json"}
-    method, content = ("POST", json.dumps(body).encode()) if body else ("GET", b"")
-    request = Request(method, host, path, tuple(query.items()), headers, content)
-    return Signer(key, service="squorum").sign(request).send()
-
-
 def begin(node: Node) -> dict[str, str] | None:
     """Begins a backup as the root user, and returns the parameters for its metadata."""
-    answer = call(node, ROOT, "/backup", {"step": "begin", "max_pause_ms": 3000})
+    answer = call_admin(ROOT, node, "/backup", {"step": "begin", "max_pause_ms": 3000})
     if answer.status == 503:
         return None
     begun = json.loads(answer.body)
@@ -67,7 +59,7 @@ def test_without_a_master_key_a_backup_needs_the_permission(start_node, tmp_path
     assert all(it in error for it in REMEDIES)
     place = wait_for(lambda: begin(node))
     for path in ("/backup/chunks", "/backup/chunk"):
-        assert [call(node, it, path, **place).status for it in (key, ROOT)] == [403, 200]
+        assert [call_admin(it, node, path, **place).status for it in (key, ROOT)] == [403, 200]
 
     trusted = add_user(node, "trusted", "--backup", "--read-secrets")
     backups_of(trusted, tmp_path / "trusted").create(node)
@@ -97,13 +89,17 @@ def test_a_snapshot_from_before_the_master_key_stays_hidden(start_cluster, tmp_p
     keys.use_master_keys(last, "one")
     last.start()
     keys.wait_until_sealed(first, "one")
-    chunks = json.loads(call(first, key, "/backup/chunks", **place).body)
+    chunks = json.loads(call_admin(key, first, "/backup/chunks", **place).body)
     starts = [it["start"] for it in chunks["chunks"]]
     while chunks["next"]:
-        chunks = json.loads(call(first, key, "/backup/chunks", **place, start=chunks["next"]).body)
+        chunks = json.loads(
+            call_admin(key, first, "/backup/chunks", **place, start=chunks["next"]).body
+        )
         starts += [it["start"] for it in chunks["chunks"]]
     for caller, is_revealed in ((ROOT, True), (key, False)):
-        bodies = [call(first, caller, "/backup/chunk", **place, start=it).body for it in starts]
+        bodies = [
+            call_admin(caller, first, "/backup/chunk", **place, start=it).body for it in starts
+        ]
         assert any(ROOT.secret.encode() in it for it in bodies) == is_revealed
 
     cluster.wait_until_well()

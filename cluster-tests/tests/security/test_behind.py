@@ -14,7 +14,7 @@ from squorum_tests.sqs.access_keys import ANY, ROOT, AccessKey
 from squorum_tests.sqs.identities import new_user, set_policy
 from squorum_tests.sqs.policies import allow, deny, document
 from squorum_tests.sqs.queue import Queue, code_of, create_queue
-from squorum_tests.sqs.signatures import Request
+from squorum_tests.sqs.signatures import admin_request
 from squorum_tests.variants import long_variant
 from squorum_tests.waiting import wait_for
 
@@ -85,7 +85,7 @@ def test_the_last_node_of_an_open_cluster_says_how_it_is(cluster):
     cluster.kill(2)
     time.sleep(OPEN_STALE_SECONDS_MAX + 1)
     for path in ("/metrics", "/status"):
-        assert Request("GET", f"{node.place.host}:{node.admin_port}", path).send().status == 200
+        assert admin_request(node, path).send().status == 200
 
 
 def test_a_node_that_misses_the_closing_lets_nobody_in(open_cluster):
@@ -94,6 +94,6 @@ def test_a_node_that_misses_the_closing_lets_nobody_in(open_cluster):
     cluster.isolate(2)
     secure(cluster)
     node = cluster.nodes[2]
-    assert Request("GET", f"{node.place.host}:{node.admin_port}", "/keys").send().status == 503
+    assert admin_request(node, "/keys").send().status == 503
     assert lists(cluster, 2, ANY) == UNAVAILABLE
     cluster.heal()

@@ -16,14 +16,14 @@ from squorum_tests.machines import wire
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import CLUSTER_PORT, Cluster
 from squorum_tests.nodes.load import loading
-from squorum_tests.nodes.peer_port import answers_plainly
+from squorum_tests.nodes.peer_port import answers_plainly, refusal
 from squorum_tests.sqs import client
-from squorum_tests.sqs.access_keys import ROOT, AccessKey
+from squorum_tests.sqs.access_keys import ROOT
+from squorum_tests.sqs.encryption import offering_tls
+from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.queue import Queue, create_queue
 from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.scenarios import NAME, one_name
-
-DEADLINE_SECONDS = 60.0
 
 
 def give_certificates(cluster: Cluster, directory) -> None:
@@ -52,9 +52,7 @@ def test_plain_connections_end_once_nobody_needs_them(cluster, tmp_path):
     node = cluster.nodes[2]
     assert node.stop() == 0
     directory = node.environment.pop("SQUORUM_CLUSTER_TLS_DIRECTORY")
-    node.spawn()
-    assert node.process.wait(DEADLINE_SECONDS) == 1
-    assert "--cluster-tls-directory is required" in node.log_tail()
+    assert "--cluster-tls-directory is required" in refusal(node)
     keys.use_cluster_certificate(node, tmp_path / "foreign", "node2")
     node.spawn()
     wait_for(lambda: f"a TLS connection to {after}" in str(cluster.nodes[0].status()["findings"]))
@@ -147,15 +145,13 @@ def test_no_secret_can_be_read_on_the_wire(make_cluster, tmp_path):
     keys.wait_until_sealed(first, "one")
     with wire.recorded(first.place, CLUSTER_PORT, tmp_path / "record"):
         iam = client.of_service("iam", first.endpoint, ROOT)
-        iam.create_user(UserName="ana")
-        made = iam.create_access_key(UserName="ana")["AccessKey"]
-        ana = AccessKey(made["AccessKeyId"], made["SecretAccessKey"])
+        ana = new_user(iam, "ana")
         for node in cluster.nodes:
             assert client.of_service("sts", node.endpoint, ana).get_caller_identity()
     record = (tmp_path / "record").read_bytes()
     # The ID travels with the secret, and only TLS hides it.
     assert len(record) > 1000
-    assert made["AccessKeyId"].encode() not in record
+    assert ana.id.encode() not in record
     assert ana.secret.encode() not in record
     for node in cluster.nodes:
         for path in ("/metrics", "/status", "/queues", "/keys"):
@@ -260,12 +256,9 @@ def test_keys_and_certificates_change_under_load(cluster, tmp_path, monkeypatch)
     make_certificates(cluster, directory)
     for index, node in enumerate(cluster.nodes):
         keys.use_master_keys(node, "one")
-        node.environment |= {
-            "SQUORUM_TLS_CERTIFICATE": str(directory / f"node{index}/node.pem"),
-            "SQUORUM_TLS_KEY": str(directory / f"node{index}/node-key.pem"),
-            "SQUORUM_CLUSTER_TLS_DIRECTORY": str(directory / f"node{index}"),
-            "SQUORUM_REQUIRE_TLS": "false",
-        }
+        own = directory / f"node{index}"
+        node.environment |= offering_tls(own / "node.pem", own / "node-key.pem")
+        node.environment["SQUORUM_CLUSTER_TLS_DIRECTORY"] = str(own)
     restart_under_load(cluster, "http")
     cluster.wait_until_well()
     keys.wait_until_sealed(cluster.nodes[0], "one")

@@ -14,7 +14,7 @@ from squorum_tests.sqs.access_keys import ANY, OTHER_ACCOUNTS, ROOT, AccessKey
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.every_action import get_call
 from squorum_tests.sqs.queue import code_of
-from squorum_tests.sqs.signatures import Request
+from squorum_tests.sqs.signatures import admin_request
 from squorum_tests.waiting import wait_for
 
 ALLOW = "SQUORUM_ALLOW_UNAUTHENTICATED"
@@ -31,10 +31,6 @@ def lists(node: Node, key: AccessKey) -> str | None:
 def codes(node: Node) -> list[str]:
     node.proves_ownership = True
     return [finding["code"] for finding in node.status()["findings"]]
-
-
-def admin_status(node: Node, path: str) -> int:
-    return Request("GET", f"{node.place.host}:{node.admin_port}", path).send().status
 
 
 def restart_refusing(node: Node, **variables: str) -> None:
@@ -56,9 +52,9 @@ def test_root_credentials_stop_an_open_node_until_it_is_secured(own_node):
     assert (answer.status, b"`squorum secure`" in answer.body) == (503, True), answer
     assert {lists(own_node, key) for key in (ANY, ROOT)} == {"ServiceUnavailable"}
     for path in ("/status", "/metrics", "/queues", f"/queues/{ACCOUNT}/jobs/messages"):
-        assert admin_status(own_node, path) == 503, path
+        assert admin_request(own_node, path).send().status == 503, path
     assert "`squorum secure`" in own_node.readiness()
-    assert admin_status(own_node, "/health/live") == 200
+    assert admin_request(own_node, "/health/live").send().status == 200
     cluster = Cluster([own_node])
     for owner in ((), ("--data-dir", str(own_node.data_dir))):
         status = cluster.command(0, "status", *owner)
@@ -177,7 +173,10 @@ def test_a_starting_node_shows_its_state_only_to_its_owner(make_node):
     node.spawn()
     node.proves_ownership = True
     wait_for(lambda: node.admin_get("/status")[0] == 200)
-    assert [admin_status(node, path) for path in ("/status", "/metrics")] == [503, 503]
+    assert [admin_request(node, path).send().status for path in ("/status", "/metrics")] == [
+        503,
+        503,
+    ]
 
 
 def test_an_open_cluster_replicates_until_it_is_secured(make_local_cluster):

@@ -28,6 +28,7 @@ from squorum_tests.nodes.peer_port import (
 from squorum_tests.nodes.securing import run_secure, secure
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
+from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.queue import create_queue
 from squorum_tests.waiting import wait_for
 
@@ -101,12 +102,11 @@ def test_a_new_cluster_never_accepts_plaintext_and_hides_its_traffic(make_cluste
             node.spawn()
         wait_for(lambda: is_ready_without_plaintext(*cluster.nodes), interval=0.02)
         iam, sqs = (client.of_service(it, first.endpoint, ROOT) for it in ("iam", "sqs"))
-        iam.create_user(UserName="ana")
-        created = iam.create_access_key(UserName="ana")["AccessKey"]
+        ana = new_user(iam, "ana")
         create_queue(sqs, "jobs").send(marker * 1000)
     record = (tmp_path / "record").read_bytes()
     assert len(record) > 1000 * len(marker)
-    for secret in (marker, ROOT.secret, created["SecretAccessKey"], created["AccessKeyId"]):
+    for secret in (marker, ROOT.secret, ana.secret, ana.id):
         assert secret.encode() not in record
     assert not any(answers_plainly(node) for node in cluster.nodes)
     assert "peer port" not in findings(first)

@@ -2,20 +2,16 @@
 
 import configparser
 import json
-import os
-import subprocess
 from pathlib import Path
 
-import boto3
 import pytest
-from botocore.config import Config
 from botocore.exceptions import ClientError
 
-from squorum_tests.nodes.node import Node, binary, without_settings
-from squorum_tests.sqs.client import REGION
-
-ROOT = ("AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY")
-COMMAND_SECONDS_MAX = 60
+from squorum_tests.nodes.node import Node
+from squorum_tests.nodes.shell import Shell
+from squorum_tests.sqs import client
+from squorum_tests.sqs.access_keys import ROOT, AccessKey
+from squorum_tests.sqs.policies import deny, document
 
 
 class Commands:
@@ -23,58 +19,30 @@ class Commands:
 
     def __init__(self, node: Node, home: Path):
         self.node = node
-        self.environment = {
-            **without_settings(os.environ),
-            "HOME": str(home),
-            "SQUORUM_ADMIN": f"http://{node.place.host}:{node.admin_port}",
-            "AWS_ENDPOINT_URL": node.endpoint,
-            "AWS_ACCESS_KEY_ID": ROOT[0],
-            "AWS_SECRET_ACCESS_KEY": ROOT[1],
-        }
+        self.shell = Shell(home, node, {"AWS_ENDPOINT_URL": node.endpoint, **ROOT.environment})
 
     def run(self, *arguments: str, code: int = 0, **environment: str) -> str:
         """What the command wrote, to standard error if it failed."""
-        done = subprocess.run(
-            [binary("squorum", "SQUORUM_BINARY"), *arguments],
-            env={**self.environment, **environment},
-            cwd=self.environment["HOME"],
-            capture_output=True,
-            text=True,
-            timeout=COMMAND_SECONDS_MAX,
-        )
-        assert done.returncode == code, done.stdout + done.stderr
-        return done.stdout or done.stderr
+        output, errors = self.shell.having(**environment).outputs(*arguments, code=code)
+        return output or errors
 
-    def new_key(self, *arguments: str) -> tuple[str, str]:
+    def new_key(self, *arguments: str) -> AccessKey:
         """As whoever appends what is printed to `~/.aws/credentials`."""
         profiles = configparser.ConfigParser()
         profiles.read_string(self.run("user", *arguments))
         (name,) = profiles.sections()
-        return profiles[name]["aws_access_key_id"], profiles[name]["aws_secret_access_key"]
-
-    def client(self, key: tuple[str, str]):
-        return boto3.session.Session().client(
-            "sqs",
-            endpoint_url=self.node.endpoint,
-            region_name=REGION,
-            aws_access_key_id=key[0],
-            aws_secret_access_key=key[1],
-            config=Config(retries={"total_max_attempts": 1}),
+        return AccessKey(
+            profiles[name]["aws_access_key_id"], profiles[name]["aws_secret_access_key"]
         )
+
+    def client(self, key: AccessKey):
+        return client.of_service("sqs", self.node.endpoint, key)
 
 
 @pytest.fixture
 def commands(serve, tmp_path):
     """For a node that was founded closed."""
-    keys = tmp_path / "root-credentials"
-    keys.touch(0o600)
-    keys.write_text(
-        f"[default]\naws_access_key_id = {ROOT[0]}\naws_secret_access_key = {ROOT[1]}\n"
-    )
-    node = serve("--root-credentials-file", str(keys))
-    home = tmp_path / "home"
-    home.mkdir()
-    return Commands(node, home)
+    return Commands(serve(closed=True), tmp_path)
 
 
 def refusal(call, **arguments) -> str:
@@ -94,18 +62,18 @@ def test_user_gets_a_key_another_one_and_goes(commands):
     new.send_message(QueueUrl=url, MessageBody="by the second key")
     assert "remove-key" in commands.run("user", "new-key", "ana", code=1)
 
-    commands.run("user", "disable-key", first[0])
+    commands.run("user", "disable-key", first.id)
     assert "security token" in refusal(old.send_message, QueueUrl=url, MessageBody="late")
-    commands.run("user", "enable-key", first[0])
+    commands.run("user", "enable-key", first.id)
     old.send_message(QueueUrl=url, MessageBody="helped")
-    commands.run("user", "disable-key", first[0])
+    commands.run("user", "disable-key", first.id)
     rows = [line.split()[:3] for line in commands.run("user", "list").splitlines()]
-    assert ["ana", first[0], "disabled"] in rows
+    assert ["ana", first.id, "disabled"] in rows
     assert len(rows) == 3
-    commands.run("user", "remove-key", first[0])
+    commands.run("user", "remove-key", first.id)
     (user,) = json.loads(commands.run("user", "list", "--output", "json"))
     assert (user["name"], user["policies"]) == ("ana", ["queues"])
-    assert first[0] not in str(user["access_keys"])
+    assert first.id not in str(user["access_keys"])
 
     commands.run("user", "remove", "ana", "--yes")
     assert "security token" in refusal(new.send_message, QueueUrl=url, MessageBody="gone")
@@ -138,14 +106,11 @@ def test_explanations_are_what_clients_are_told(commands):
     assert allowed["decided_by"] == by
 
     here = {"IpAddress": {"aws:SourceIp": "127.0.0.0/8"}}
-    deny = {"Sid": "Here", "Effect": "Deny", "Principal": "*", "Action": "sqs:SendMessage"}
-    statement = {**deny, "Resource": "*", "Condition": here}
-    policy = json.dumps({"Version": "2012-10-17", "Statement": [statement]})
+    policy = document(deny("sqs:SendMessage", Sid="Here", Principal="*", Condition=here))
     root.set_queue_attributes(QueueUrl=url, Attributes={"Policy": policy})
     told = refusal(ana.send_message, QueueUrl=url, MessageBody="denied")
     local = ("--set", "aws:SourceIp=127.0.0.1")
     denied = explained("--user ana", "sqs:SendMessage", *local, code=1)
-    assert (denied["decision"], denied["denial_message"]) == ("denied", told)
     assert (denied["decision"], denied["denial_message"]) == ("denied", told)
     assert denied["decided_by"]["sid"] == "Here"
     without = explained("--user ana", "SendMessage", code=0)
@@ -153,7 +118,7 @@ def test_explanations_are_what_clients_are_told(commands):
 
     assert explained("--user bob", "ReceiveMessage", code=1)["decision"] == "not-allowed"
     assert explained("--anonymous", "ReceiveMessage", code=1)["principal"] == "anonymous"
-    explained(f"--access-key {ROOT[0]}", "ReceiveMessage", code=0)
+    explained(f"--access-key {ROOT.id}", "ReceiveMessage", code=0)
     unknown = ("--user", "eve", "--action", "SendMessage", "--queue", "orders")
     assert "user eve does not exist" in commands.run("policy", "explain", *unknown, code=2)
 

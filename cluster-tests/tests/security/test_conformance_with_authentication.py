@@ -4,7 +4,7 @@ import pytest
 
 from squorum_tests.sqs import client, redrive
 from squorum_tests.sqs.policies import allow, deny, document
-from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.queue import code_of
 from squorum_tests.sqs.topic import RAW, typed
 
 
@@ -22,12 +22,10 @@ def test_moved_encrypted_topic_copy_gets_a_new_id(topic, queue, attributes):
     redrive.check_new_ids(source, queue())
 
 
-def test_statement_without_principal_grants_nothing(node, queue, user):
+def test_statement_without_principal_grants_nothing(queue, user, used_by):
     made = queue()
-    stranger, sender = (
-        Queue(client.of_service("sqs", node.endpoint, key), made.url)
-        for key in (user(), user(allow("sqs:*")))
-    )
+    stranger, sender = used_by(made, user()), used_by(made, user(allow("sqs:*")))
+
     made.set(Policy=document(allow("sqs:SendMessage")))
     assert [code_of(it.send) for it in (stranger, sender)] == ["AccessDenied", None]
     made.set(Policy=document(deny("sqs:SendMessage")))

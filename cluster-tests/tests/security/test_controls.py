@@ -1,7 +1,5 @@
 """The permissions for delivery controls, and for redriving the dead letters of a subscription."""
 
-import json
-
 from squorum_tests.sqs import client
 from squorum_tests.sqs.controls import (
     control_tags,
@@ -13,7 +11,7 @@ from squorum_tests.sqs.controls import (
 from squorum_tests.sqs.policies import allow, deny
 from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.selected import Browser, outcomes_in
-from squorum_tests.sqs.signatures import Request, Signer
+from squorum_tests.sqs.signatures import call_admin
 from squorum_tests.sqs.topic import RAW
 from squorum_tests.sqs.web_subscriber import redrive_to
 from squorum_tests.waiting import wait_for
@@ -63,10 +61,8 @@ def test_a_redrive_to_a_subscription_needs_publish_and_the_queues_policy(node, t
 
     def redrive(*statements: dict) -> list[str]:
         key = user(allow(["sqs:*", "squorum:PeekMessages"], dead.arn), *statements)
-        body = json.dumps({"positions": [selected[0]["Position"]]}).encode()
-        host, path = f"{node.place.host}:{node.admin_port}", f"{browser.path}/messages/redrive"
-        request = Request("POST", host, path, (), {"content-type": "application/json"}, body)
-        response = Signer(key, service="squorum").sign(request).send()
+        body = {"positions": [selected[0]["Position"]]}
+        response = call_admin(key, node, f"{browser.path}/messages/redrive", body)
         assert response.status == 200, response.body
         return outcomes_in(response.body, selected)
 

@@ -10,8 +10,10 @@ import pytest
 from botocore.exceptions import ClientError
 
 from squorum_tests.nodes import keys
+from squorum_tests.nodes.peer_port import refusal
 from squorum_tests.sqs import client
-from squorum_tests.sqs.access_keys import ROOT, AccessKey
+from squorum_tests.sqs.access_keys import ROOT
+from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.queue import Queue, code_of, queue_on
 
 
@@ -62,9 +64,7 @@ def test_secrets_of_users_are_sealed_too(make_node):
     node.start()
     keys.wait_until_sealed(node, "one")
     iam = client.of_service("iam", node.endpoint, ROOT)
-    iam.create_user(UserName="ana")
-    made = iam.create_access_key(UserName="ana")["AccessKey"]
-    ana = AccessKey(made["AccessKeyId"], made["SecretAccessKey"])
+    ana = new_user(iam, "ana")
     assert client.of_service("sts", node.endpoint, ana).get_caller_identity()
     assert node.stop() == 0
     for secret in (ana.secret, ROOT.secret):
@@ -205,6 +205,4 @@ def test_no_node_starts_with_a_file_of_no_use(make_node, text, told):
         file.touch(0o600)
         file.write_text(text)
     node.environment["SQUORUM_MASTER_KEY_FILE"] = str(file)
-    node.spawn()
-    assert node.process.wait(60) == 1
-    assert told in node.log_tail()
+    assert told in refusal(node)

@@ -14,6 +14,7 @@ from squorum_tests.nodes import keys
 from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import ROOT
+from squorum_tests.sqs.encryption import offering_tls
 from squorum_tests.waiting import wait_for
 
 DEADLINE_SECONDS = 60
@@ -45,8 +46,7 @@ def check(directory, settings: str) -> subprocess.CompletedProcess:
 
 def start_with(make_node, certificate, key):
     node = make_node()
-    node.environment.update(SQUORUM_TLS_CERTIFICATE=str(certificate), SQUORUM_TLS_KEY=str(key))
-    node.environment["SQUORUM_REQUIRE_TLS"] = "false"
+    node.environment |= offering_tls(certificate, key)
     node.start()
     return node
 

@@ -8,6 +8,7 @@ from squorum_tests.nodes.node import free_port
 from squorum_tests.nodes.shell import Shell
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS
+from squorum_tests.sqs.identities import printed_key
 from squorum_tests.sqs.mapping import Mapping, lambda_at
 from squorum_tests.sqs.policies import allow, deny, document
 from squorum_tests.sqs.queue import code_of, queue_on
@@ -49,9 +50,7 @@ def test_what_delivers_today_is_granted(owner):
     report = owner.json("secure", "--check")
     assert (report["authentication"], any(report[it] for it in LISTS)) == ("enabled", False)
 
-    root = owner.having(
-        AWS_ACCESS_KEY_ID=key["access_key_id"], AWS_SECRET_ACCESS_KEY=key["secret_access_key"]
-    )
+    root = owner.having(**printed_key(key).environment)
     root.run("topic", "publish", "events", "published")
     for name in "acd":
         root.run("schedule", "run", name)

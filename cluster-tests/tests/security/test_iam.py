@@ -11,6 +11,7 @@ from squorum_tests.sqs.every_action import as_form, query_call
 from squorum_tests.sqs.identities import new_key, new_user, session_of, set_policy
 from squorum_tests.sqs.policies import allow, deny, document, trust
 from squorum_tests.sqs.queue import code_of, refused
+from squorum_tests.sqs.schedule import new_role
 from squorum_tests.sqs.signatures import Signer
 
 CHANGES = 5
@@ -74,30 +75,6 @@ def test_policies_of_a_user(node, iam, unique):
     assert lists(node.endpoint, key) == "AccessDenied"
 
 
-def test_a_user_made_anew_has_nothing_of_the_former(node, iam, queue, unique):
-    name = unique()
-    former = new_user(iam, name)
-    made = queue()
-    arn = made.attributes("QueueArn")["QueueArn"]
-    principal = {"AWS": f"arn:aws:iam::{ACCOUNT}:user/{name}"}
-    made.set(Policy=document(allow("sqs:*", arn, Principal=principal)))
-    of_former = client.of_service("sqs", node.endpoint, former)
-    assert code_of(lambda: of_former.purge_queue(QueueUrl=made.url)) is None
-    iam.delete_access_key(UserName=name, AccessKeyId=former.id)
-    iam.delete_user(UserName=name)
-    of_new = client.of_service("sqs", node.endpoint, new_user(iam, name))
-    with refused("AccessDenied", status=403):
-        of_new.get_queue_attributes(QueueUrl=made.url, AttributeNames=["All"])
-
-
-def role(iam, name: str, trusted: str, *statements: dict) -> str:
-    """Its ARN."""
-    made = iam.create_role(RoleName=name, AssumeRolePolicyDocument=trusted)["Role"]
-    policy = document(*statements)
-    iam.put_role_policy(RoleName=name, PolicyName="own", PolicyDocument=policy)
-    return made["Arn"]
-
-
 def assume(endpoint: str, key: AccessKey, arn: str, **more) -> AccessKey:
     sts = client.of_service("sts", endpoint, key)
     return session_of(sts.assume_role(RoleArn=arn, RoleSessionName="work", **more))
@@ -106,7 +83,7 @@ def assume(endpoint: str, key: AccessKey, arn: str, **more) -> AccessKey:
 def test_a_role_does_what_its_policies_say(node, iam, user, unique):
     name = unique()
     ana = user(name=f"ana-{name}")
-    arn = role(iam, name, trust(f"arn:aws:iam::{ACCOUNT}:user/ana-{name}"), LIST)
+    arn = new_role(iam, name, LIST, trust=trust(f"arn:aws:iam::{ACCOUNT}:user/ana-{name}"))
     session = assume(node.endpoint, ana, arn)
     assert lists(node.endpoint, ana) == "AccessDenied"
     assert lists(node.endpoint, session) is None
@@ -131,8 +108,8 @@ def test_a_role_trusts_whom_it_names(node, iam, user, unique):
     other_iam = client.of_service("iam", node.endpoint, root_of(OTHER_ACCOUNTS[0]))
     namesake = new_user(other_iam, f"ana-{name}", everything)
     own = f"arn:aws:iam::{ACCOUNT}:user/ana-{name}"
-    nobody = role(iam, name, trust("*").replace("Allow", "Deny"), everything)
-    trusting = role(iam, f"{name}-ana", trust(own), everything)
+    nobody = new_role(iam, name, everything, trust=trust("*").replace("Allow", "Deny"))
+    trusting = new_role(iam, f"{name}-ana", everything, trust=trust(own))
     for key, arn in ((ana, nobody), (namesake, nobody), (namesake, trusting), (ROOT, trusting)):
         with refused("AccessDenied", status=403):
             assume(node.endpoint, key, arn)
@@ -165,7 +142,7 @@ def test_nobody_makes_himself_more_than_he_is(node, iam, user, unique):
     # Without a name it is her own, whoever made the cluster.
     made = own_iam.create_access_key()["AccessKey"]
     assert made["UserName"] == f"ana-{name}"
-    everything = role(iam, name, trust(f"arn:aws:iam::{ACCOUNT}:root"), allow("*"))
+    everything = new_role(iam, name, allow("*"), trust=trust(f"arn:aws:iam::{ACCOUNT}:root"))
     limit = document(allow("sqs:ListQueues"))
     set_policy(iam, f"bob-{name}", allow("sts:AssumeRole"))
     limited = assume(node.endpoint, bob, everything, Policy=limit)

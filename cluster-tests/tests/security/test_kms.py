@@ -1,14 +1,11 @@
 """A service that keeps keys: an emulator of AWS KMS."""
 
-import base64
 import json
 import signal
-from typing import ClassVar
 
 import pytest
 from botocore.exceptions import ClientError
 
-from squorum_tests.machines.http_server import QuietHandler, serving
 from squorum_tests.nodes import keys
 from squorum_tests.programs import moto
 from squorum_tests.sqs import access_keys, client
@@ -98,26 +95,6 @@ def test_a_topic_seals_each_copy_by_the_key_of_its_queue(node, service):
     assert keyed.bodies() == dead.bodies() == ["m"]
 
 
-class RefusingService(QuietHandler):
-    """Makes keys, but for a key that is named like a fault: that one is refused."""
-
-    # Faults of keys that were good once.
-    faults: ClassVar[dict[str, str]] = {}
-
-    def do_POST(self) -> None:
-        request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        key = request.get("KeyId") or base64.b64decode(request["CiphertextBlob"]).decode()
-        fault = key.partition("fault/")[2] or self.faults.get(key)
-        if fault:
-            answer = {"__type": fault, "message": f"{fault} of the service"}
-        else:
-            answer = {
-                "CiphertextBlob": base64.b64encode(key.encode()).decode(),
-                "Plaintext": base64.b64encode(key.encode().ljust(32)).decode(),
-            }
-        self.reply(400 if fault else 200, [], json.dumps(answer).encode())
-
-
 FAULTS = {
     "AccessDeniedException": ("KMS.AccessDeniedException", "KmsAccessDenied", 400),
     "DisabledException": ("KMS.DisabledException", "KmsDisabled", 400),
@@ -129,22 +106,16 @@ FAULTS = {
 }
 
 
-@pytest.fixture
-def refusing():
-    with serving(RefusingService) as port:
-        yield f"http://127.0.0.1:{port}"
-    RefusingService.faults.clear()
-
-
 @pytest.mark.fact("error.kms")
-def test_what_the_service_says_is_passed_on(make_node, refusing):
-    node = start_with(make_node(), refusing, "master")
+def test_what_the_service_says_is_passed_on(make_node, kms):
+    node = start_with(make_node(), kms.endpoint, "master")
     queue = queue_on(node, "jobs")
     for fault, (code, shape, status) in FAULTS.items():
-        queue.set(KmsMasterKeyId=f"fault/{fault}")
-        with refused(code, f"{fault} of the service", status=status, shape=shape):
+        kms.faults[fault] = fault
+        queue.set(KmsMasterKeyId=fault)
+        with refused(code, f"{fault} for {fault}", status=status, shape=shape):
             queue.send("a")
-        with refused(code, f"{fault} of the service", status=status, shape=shape):
+        with refused(code, f"{fault} for {fault}", status=status, shape=shape):
             queue.send_batch([{"Id": "a", "MessageBody": "a"}])
     queue.set(KmsMasterKeyId="good")
     queue.send("a")
@@ -152,30 +123,31 @@ def test_what_the_service_says_is_passed_on(make_node, refusing):
     node.start()
     keys.wait_until_sealed(node, "kms-1")
     for fault, (code, shape, status) in FAULTS.items():
-        RefusingService.faults["good"] = fault
-        with refused(code, f"{fault} of the service", status=status, shape=shape):
+        kms.faults["good"] = fault
+        with refused(code, f"{fault} for good", status=status, shape=shape):
             queue.receive(wait=1)
-    RefusingService.faults.clear()
+    kms.faults.clear()
     assert queue.receive_one()["Attributes"]["ApproximateReceiveCount"] == "1"
 
 
-def test_a_replaced_key_of_the_service_can_be_retired(make_node, refusing):
-    node = start_with(make_node(), refusing, "old")
+def test_a_replaced_key_of_the_service_can_be_retired(make_node, kms):
+    node = start_with(make_node(), kms.endpoint, "old")
     queue = queue_on(node, "jobs")
     queue.send("a")
     node.environment["SQUORUM_KMS_KEY"] = "new"
     for faults in ({}, {"old": "DisabledException"}):
         assert node.stop() == 0
-        RefusingService.faults.update(faults)
+        kms.faults.update(faults)
         node.start()
         keys.wait_until_sealed(node, "kms-2")
     assert queue.receive_one()["Body"] == "a"
 
 
-def test_a_key_id_from_before_the_service_stops_no_send(own_node, refusing):
-    queue = queue_on(own_node, "jobs", KmsMasterKeyId="fault/NotFoundException")
+def test_a_key_id_from_before_the_service_stops_no_send(own_node, kms):
+    queue = queue_on(own_node, "jobs", KmsMasterKeyId="unknown")
+    kms.faults["unknown"] = "NotFoundException"
     assert own_node.stop() == 0
-    start_with(own_node, refusing, "master")
+    start_with(own_node, kms.endpoint, "master")
     queue.set(VisibilityTimeout=60)
     queue.send("a")
     assert queue.receive_one()["Body"] == "a"

@@ -2,7 +2,6 @@
 
 import json
 import secrets
-import subprocess
 import sys
 
 import pytest
@@ -10,8 +9,8 @@ from botocore.exceptions import ClientError
 
 from squorum_tests.faults.fake_kms import TRANSIENT_FAULTS, arn_of
 from squorum_tests.nodes import keys
-from squorum_tests.nodes.cluster import Cluster, peers_on_loopback
-from squorum_tests.nodes.node import Node, binary
+from squorum_tests.nodes.cluster import Cluster, output_of, peers_on_loopback
+from squorum_tests.nodes.node import Node
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.queue import code_of, create_queue, queue_on
@@ -35,12 +34,6 @@ def restart(node):
 
 def findings(node):
     return json.dumps(node.status()["findings"])
-
-
-def keys_command(node, *arguments):
-    admin = f"http://127.0.0.1:{node.admin_port}"
-    command = [binary("squorum", "SQUORUM_BINARY"), "keys", "--admin", admin, *arguments]
-    return subprocess.run(command, check=True, capture_output=True, text=True).stdout
 
 
 def test_transient_errors_fail_a_publish_so_that_it_is_retried(node, kms):
@@ -217,12 +210,12 @@ def test_an_alias_that_moves_makes_the_old_key_unnecessary(kms, make_node, resta
     if restarts:
         restart(node)
     wait_for(lambda: keys.is_sealed_by(keys.keys(node), "kms-2"))
-    assert json.loads(keys_command(node, "--output", "json"))["kms_keys"] == [
+    assert json.loads(output_of(node, "keys", "--output", "json"))["kms_keys"] == [
         {"key": arn_of("new"), "master_keys": ["kms-2"], "messages": 0},
         {"key": arn_of("old"), "master_keys": [], "messages": 1},
     ]
     keyed.delete(keyed.receive_one())
-    assert arn_of("old") not in keys_command(node)
+    assert arn_of("old") not in output_of(node, "keys")
     kms.faults["old"] = "DisabledException"
     restart(node)
     assert plain.receive_one()["Body"] == "a"

@@ -1,17 +1,14 @@
 """Permissions, audit events, encryption and quotas of actions on selected messages."""
 
-import contextlib
 import json
-from http.client import HTTPConnection
 
-from squorum_tests.faults.fake_kms import FakeKms
 from squorum_tests.nodes import keys
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT
 from squorum_tests.sqs.policies import allow, deny
 from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.sqs.selected import Browser, dead_letter_all, outcomes_in
-from squorum_tests.sqs.signatures import Request, Signer
+from squorum_tests.sqs.signatures import admin_request, call_admin
 from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.dead_letters import make
 
@@ -19,11 +16,8 @@ SECRET = "no-line-has-this"
 
 
 def post_as(key, browser: Browser, action: str, messages: list[dict], **options):
-    host = f"{browser.node.place.host}:{browser.node.admin_port}"
-    body = json.dumps({"positions": [it["Position"] for it in messages], **options}).encode()
-    headers = {"content-type": "application/json"}
-    request = Request("POST", host, f"{browser.path}/messages/{action}", (), headers, body)
-    return Signer(key, service="squorum").sign(request).send()
+    body = {"positions": [it["Position"] for it in messages], **options}
+    return call_admin(key, browser.node, f"{browser.path}/messages/{action}", body)
 
 
 def test_a_redrive_needs_permission_to_send_to_each_destination(node, queue, user):
@@ -87,28 +81,27 @@ def test_encrypted_messages_are_searched_and_stay_encrypted(make_node):
     assert keys.files_with(node.data_dir, SECRET.encode()) == []
 
 
-def test_a_redrive_needs_no_kms_and_keeps_the_key(make_node):
-    with FakeKms() as kms:
-        node = kms.configure(make_node())
-        node.start()
-        sqs = client.sqs(node.endpoint)
-        orders = make(sqs, "orders.fifo", KmsMasterKeyId="orders")
-        other = make(sqs, "other.fifo", KmsMasterKeyId="other")
-        sent = orders.send(SECRET, group="a", id="1")
-        browser = Browser(node, orders)
-        selected = browser.messages()
-        kms.faults["orders"] = "DisabledException"
-        # A restart makes the node forget its data keys.
-        node.kill()
-        node.start()
+def test_a_redrive_needs_no_kms_and_keeps_the_key(make_node, kms):
+    node = kms.configure(make_node())
+    node.start()
+    sqs = client.sqs(node.endpoint)
+    orders = make(sqs, "orders.fifo", KmsMasterKeyId="orders")
+    other = make(sqs, "other.fifo", KmsMasterKeyId="other")
+    sent = orders.send(SECRET, group="a", id="1")
+    browser = Browser(node, orders)
+    selected = browser.messages()
+    kms.faults["orders"] = "DisabledException"
+    # A restart makes the node forget its data keys.
+    node.kill()
+    node.start()
 
-        assert [group["head_message_id"] for group in browser.groups()] == [sent["MessageId"]]
-        assert browser.act("redrive", selected, destination=other.arn) == ["done"]
-        wait_for(lambda: other.counters() == (1, 0, 0))
-        (page,) = Browser(node, other).pages("messages")
-        assert (page["messages"], len(page["unreadable"])) == ([], 1)
-        kms.faults.clear()
-        wait_for(lambda: other.bodies(wait=1) == [SECRET])
+    assert [group["head_message_id"] for group in browser.groups()] == [sent["MessageId"]]
+    assert browser.act("redrive", selected, destination=other.arn) == ["done"]
+    wait_for(lambda: other.counters() == (1, 0, 0))
+    (page,) = Browser(node, other).pages("messages")
+    assert (page["messages"], len(page["unreadable"])) == ([], 1)
+    kms.faults.clear()
+    wait_for(lambda: other.bodies(wait=1) == [SECRET])
 
 
 def test_a_redrive_respects_the_quota_of_another_account(serve):
@@ -133,15 +126,10 @@ def test_an_open_node_rejects_unknown_hosts_and_other_origins(own_node):
     jobs = make(client.sqs(own_node.endpoint), "jobs")
     jobs.send()
     browser = Browser(own_node, jobs)
-    body = json.dumps({"positions": [it["Position"] for it in browser.messages()]}).encode()
-    for headers in ({"Host": "rebound.example"}, {"Origin": "http://other.example"}):
+    body = {"positions": [it["Position"] for it in browser.messages()]}
+    for headers in ({"host": "rebound.example"}, {"origin": "http://other.example"}):
         for action in ("delete", "release", "redrive"):
-            path = f"{browser.path}/messages/{action}"
-            connection = HTTPConnection(own_node.place.host, own_node.admin_port, timeout=30)
-            with contextlib.closing(connection):
-                connection.request(
-                    "POST", path, body, {"Content-Type": "application/json", **headers}
-                )
-                assert connection.getresponse().status == 403
+            request = admin_request(own_node, f"{browser.path}/messages/{action}", body)
+            assert request.having(**headers).send().status == 403
         assert own_node.admin_get(f"{browser.path}/groups", 30, **headers)[0] == 403
     assert jobs.counters() == (1, 0, 0)

@@ -30,10 +30,10 @@ def with_quota(node: Node) -> None:
     node.environment["SQUORUM_FUNCTION"] = f"f=http://127.0.0.1:{free_port()}/"
 
 
-def usage(node: Node, account: str = client.ACCOUNT) -> float:
+def usage(node: Node) -> float:
     if "squorum_quota_usage" not in node.admin_get("/metrics", 30)[1]:
         return 0
-    return node.metric("squorum_quota_usage", limit=METADATA, subject=account)
+    return node.metric("squorum_quota_usage", limit=METADATA, subject=client.ACCOUNT)
 
 
 def policy(length: int, **more) -> str:

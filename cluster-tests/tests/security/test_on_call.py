@@ -5,8 +5,8 @@ import json
 
 import pytest
 
-from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.nodes.node import Node, free_port
+from squorum_tests.nodes.shell import Shell
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, AccessKey, root_of
 from squorum_tests.sqs.client import ACCOUNT
@@ -43,13 +43,8 @@ class OnCall:
         self.key = AccessKey(profile["aws_access_key_id"], profile["aws_secret_access_key"])
 
     def succeed(self, *arguments: str) -> str:
-        urls = {
-            "AWS_ENDPOINT_URL": self.node.endpoint,
-            "SQUORUM_ADMIN": f"http://127.0.0.1:{self.node.admin_port}",
-        }
-        done = run_as_user(self.node.directory, *arguments, **urls, **self.key.environment)
-        assert done.returncode == 0, f"{arguments}: {done.stdout}{done.stderr}"
-        return done.stdout
+        variables = {"AWS_ENDPOINT_URL": self.node.endpoint, **self.key.environment}
+        return Shell(self.node.directory, self.node, variables).run(*arguments)
 
     def admin(self, method: str, route: str, account: str = ACCOUNT):
         name = {"topics": "events", "functions": "f"}.get(route.split("/")[1], "jobs.fifo")
@@ -64,9 +59,7 @@ class OnCall:
 
 
 def new_queue(node: Node, key: AccessKey = ROOT) -> Queue:
-    sqs = client.of_service("sqs", node.endpoint, key)
-    made = sqs.create_queue(QueueName="jobs.fifo", Attributes={"FifoQueue": "true"})
-    queue = Queue(sqs, made["QueueUrl"])
+    queue = create_queue(client.of_service("sqs", node.endpoint, key), "jobs.fifo")
     queue.send("confidential", "group", "id")
     return queue
 

@@ -1,25 +1,17 @@
 """`POST /session/permissions` never tells a caller that it lacks a permission that it has."""
 
-import json
-
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow, deny, document
-from squorum_tests.sqs.signatures import Request, Signer
+from squorum_tests.sqs.signatures import Request, Signer, admin_request
 
 PLACE = f"{client.REGION}:{client.ACCOUNT}"
 
 
 def request_for(node, checks) -> Request:
     body = {"checks": [{"action": action, "resource": resource} for action, resource in checks]}
-    return Request(
-        "POST",
-        f"{node.place.host}:{node.admin_port}",
-        "/session/permissions",
-        headers={"content-type": "application/json"},
-        body=json.dumps(body).encode(),
-    )
+    return admin_request(node, "/session/permissions", body)
 
 
 def test_the_answers_follow_identity_and_resource_policies(node, unique):

@@ -9,7 +9,7 @@ import json
 import re
 import time
 from collections.abc import Callable
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
 import pytest
 
@@ -26,7 +26,7 @@ from squorum_tests.sqs.mapping import Mapping, lambda_at, rest_call
 from squorum_tests.sqs.policies import allow, deny, document, trust
 from squorum_tests.sqs.queue import Queue, create_queue
 from squorum_tests.sqs.schedule import FUTURE, Group, definition, new_role, scheduler_at
-from squorum_tests.sqs.signatures import Request, Signer
+from squorum_tests.sqs.signatures import Request, Signer, admin_request
 from squorum_tests.sqs.topic import Topic, envelope_in
 from squorum_tests.sqs.web_identity import WebRole, trusting
 from squorum_tests.waiting import wait_for
@@ -182,8 +182,7 @@ class Matrix:
         assert self.wrong == []
 
     def new_queue(self, name: str, **attributes: str) -> Queue:
-        url = self.sqs.create_queue(QueueName=name, Attributes=attributes)["QueueUrl"]
-        return Queue(self.sqs, url)
+        return create_queue(self.sqs, name, **attributes)
 
     def metadata_index(self) -> int:
         """The metadata and its digest can only change when this index of the log does."""
@@ -205,14 +204,7 @@ class Matrix:
 
 @pytest.fixture
 def matrix(serve):
-    made = []
-
-    def make(service, *arguments):
-        node = serve(*arguments, closed=True)
-        made.append(Matrix(node, service))
-        return made[0]
-
-    return make
+    return lambda service, *arguments: Matrix(serve(*arguments, closed=True), service)
 
 
 def test_the_index_shows_a_change_at_once(matrix):
@@ -645,15 +637,11 @@ def test_admin_routes(matrix):
     url = m.sqs.create_queue(QueueName="q")["QueueUrl"]
     group = Group(scheduler_at(m.node.endpoint, ROOT), "g", Tags=TAGS)
     group.create("q", Queue(m.sqs, url).arn, FUTURE, RoleArn=new_role(m.iam, "r"))
-    host = f"{m.node.place.host}:{m.node.admin_port}"
-    body = json.dumps({"step": "finish", "account": ACCOUNT}).encode()
+    step = {"step": "finish", "account": ACCOUNT}
     for (method, route), permission in ADMIN.items():
         path = route.format(account=ACCOUNT, name="q", group="g")
-        request = Request(method, host, path)
-        if method == "POST":
-            request = Request(method, host, path, (), {"content-type": "application/json"}, body)
-        if path == "/session/permissions":
-            request = replace(request, body=b'{"checks": []}')
+        body = {"checks": []} if path == "/session/permissions" else step
+        request = admin_request(m.node, path, body if method == "POST" else None)
         if permission is None:
             set_policy(m.iam, "caller", allow("*") if path == "/access" else deny("*"))
             assert m.signer.sign(request).send().status == (403 if path == "/access" else 200)

@@ -2,15 +2,16 @@
 
 import datetime
 import json
-import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import urlsplit
 
 import pytest
 
 from squorum_tests.sqs import client
-from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, AccessKey, root_of
+from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, root_of
 from squorum_tests.sqs.client import ACCOUNT, REGION
-from squorum_tests.sqs.identities import new_user, session_of, set_policy
+from squorum_tests.sqs.identities import delete_user, new_user, session_of, set_policy
 from squorum_tests.sqs.policies import allow, deny, document
 from squorum_tests.sqs.queue import Queue, code_of, create_queue, refused
 from squorum_tests.sqs.raw_http import Answer
@@ -20,16 +21,6 @@ pytestmark = pytest.mark.core
 
 STRANGERS = {"Principal": "*"}
 POLL_SECONDS = 5
-
-
-@pytest.fixture
-def used_by(node):
-    """A queue as another key's owner uses it."""
-
-    def use(queue: Queue, key: AccessKey) -> Queue:
-        return Queue(client.of_service("sqs", node.endpoint, key), queue.url)
-
-    return use
 
 
 def arn_of(queue: Queue) -> str:
@@ -154,18 +145,14 @@ def test_a_parked_long_poll_is_judged_again(iam, queue, user, used_by, unique):
     made = queue()
     ana = used_by(made, user(allow("sqs:ReceiveMessage"), name=name))
     got: list = []
+    with ThreadPoolExecutor(1) as pool:
+        code = pool.submit(code_of, lambda: got.extend(ana.bodies(wait=POLL_SECONDS)))
+        # If it is not parked by then, it is refused at once, which is as good.
+        time.sleep(0.5)
+        set_policy(iam, name, deny("sqs:*"))
+        made.send("secret")
 
-    def poll() -> None:
-        got.append(code_of(lambda: got.extend(ana.bodies(wait=POLL_SECONDS))))
-
-    poller = threading.Thread(target=poll)
-    poller.start()
-    # If it is not parked by then, it is refused at once, which is as good.
-    poller.join(0.5)
-    set_policy(iam, name, deny("sqs:*"))
-    made.send("secret")
-    poller.join()
-    assert got in ([None], ["AccessDenied"])
+    assert (code.result(), got) in ((None, []), ("AccessDenied", []))
     assert made.bodies(wait=POLL_SECONDS) == ["secret"]
 
 
@@ -177,15 +164,15 @@ def test_a_user_who_is_made_anew_is_somebody_else(iam, queue, used_by, unique):
     named = {"Principal": {"AWS": arn}}
     made.set(Policy=document(allow("sqs:SendMessage", arn_of(made), **named)))
     assert code_of(used_by(made, first).send) is None
-    iam.delete_access_key(UserName=name, AccessKeyId=first.id)
     old_id = iam.get_user(UserName=name)["User"]["UserId"]
-    iam.delete_user(UserName=name)
+    delete_user(iam, name)
     assert old_id in made.attributes("Policy")["Policy"]
     second = new_user(iam, name)
     again = {"Policy": document(allow("sqs:PurgeQueue", arn_of(made), **named))}
     with refused("QueueAlreadyExists"):
         made.sqs.create_queue(QueueName=made.name, Attributes=again)
-    assert code_of(used_by(made, second).send) == "AccessDenied"
+    with refused("AccessDenied", status=403):
+        used_by(made, second).send()
     with refused("InvalidAttributeValue"):
         made.set(
             Policy=document(allow("sqs:SendMessage", arn_of(made), Principal={"AWS": f"{arn}x"}))

@@ -10,7 +10,8 @@ from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.nodes.node import free_port
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
-from squorum_tests.sqs.policies import allow, document, trust
+from squorum_tests.sqs.policies import allow, trust
+from squorum_tests.sqs.schedule import new_role
 
 KEY = f"aws_access_key_id = {ROOT.id}\naws_secret_access_key = {ROOT.secret}\n"
 PRINTED = json.dumps({"Version": 1, "AccessKeyId": ROOT.id, "SecretAccessKey": ROOT.secret})
@@ -61,8 +62,7 @@ def test_roles_are_assumed_at_the_cluster(run, aws, node, iam, user, unique):
     name, role = unique(), unique()
     key = user(name=name)
     trusted = trust(iam.get_user(UserName=name)["User"]["Arn"])
-    arn = iam.create_role(RoleName=role, AssumeRolePolicyDocument=trusted)["Role"]["Arn"]
-    iam.put_role_policy(RoleName=role, PolicyName="all", PolicyDocument=document(allow("*")))
+    arn = new_role(iam, role, allow("*"), trust=trusted)
     (aws / "credentials").write_text(
         f"[base]\naws_access_key_id: {key.id}\naws_secret_access_key: {key.secret}\n"
     )

@@ -1,21 +1,20 @@
 """The limits of accounts and access keys."""
 
-import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from botocore.config import Config
 from botocore.exceptions import ClientError
 
-from squorum_tests.nodes.node import binary
 from squorum_tests.nodes.replicas import digests
+from squorum_tests.nodes.shell import Shell
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, AccessKey, root_of
 from squorum_tests.sqs.declared import admin_routes
 from squorum_tests.sqs.identities import new_user, session_of
-from squorum_tests.sqs.policies import allow, document, trust
+from squorum_tests.sqs.policies import allow, trust
 from squorum_tests.sqs.queue import Queue, code_of, create_queue
 from squorum_tests.sqs.redrive import send_dead_letters
+from squorum_tests.sqs.schedule import new_role
 from squorum_tests.sqs.signatures import Request, Signer
 from squorum_tests.sqs.topic import Topic, queue_at, sns_at
 from squorum_tests.waiting import wait_for
@@ -29,8 +28,7 @@ RATE = "max-requests-per-second"
 
 
 def create(node, service: str, name: str, region: str = client.REGION, key=None) -> str:
-    config = Config(retries={"total_max_attempts": 1})
-    api = client.make(node.endpoint, config, key, region, service=service)
+    api = client.unchecked(service, node.endpoint, key, region)
     if service == "sqs":
         return api.create_queue(QueueName=name)["QueueUrl"]
     return api.create_topic(Name=name)["TopicArn"]
@@ -79,9 +77,7 @@ def test_a_user_cannot_invent_regions_without_bound(serve, service, code):
     create(node, service, "jobs", "of-the-root", ROOT)
 
     listing = ["queue", "list", "--limit", "100"] if service == "sqs" else ["topic", "list"]
-    admin = ["--admin", f"http://127.0.0.1:{node.admin_port}"]
-    command = [binary("squorum", "SQUORUM_BINARY"), *listing, *admin]
-    shown = subprocess.check_output(command, text=True, env=ROOT.environment)
+    shown = Shell(node.directory, node, ROOT.environment).run(*listing)
     assert all(f"us-east-{number}" in shown for number in created)
 
 
@@ -234,10 +230,9 @@ def test_sessions_of_a_role_share_one_rate(serve):
     node = serve(closed=True)
     iam = client.of_service("iam", node.endpoint, ROOT)
     key = new_user(iam, "worker", allow("sts:AssumeRole"))
-    role = iam.create_role(RoleName="jobs", AssumeRolePolicyDocument=trust(client.ACCOUNT))["Role"]
-    iam.put_role_policy(RoleName="jobs", PolicyName="all", PolicyDocument=document(allow("sqs:*")))
+    role = new_role(iam, "jobs", allow("sqs:*"), trust=trust(client.ACCOUNT))
     sts = client.of_service("sts", node.endpoint, key)
-    sessions = [sts.assume_role(RoleArn=role["Arn"], RoleSessionName=f"s{n}") for n in range(10)]
+    sessions = [sts.assume_role(RoleArn=role, RoleSessionName=f"s{n}") for n in range(10)]
     clients = [client.of_service("sqs", node.endpoint, session_of(it)) for it in sessions]
     node.stop()
     node.arguments = ("--max-requests-per-second", "1")

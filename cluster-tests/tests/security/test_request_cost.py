@@ -4,7 +4,6 @@ import re
 
 import pytest
 
-from squorum_tests.nodes.node import Node
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.signatures import Signer
 from squorum_tests.workloads.extreme_inputs import AREAS, IGNORING_CASE, Requests, inputs_of
@@ -27,21 +26,11 @@ DOCUMENTED_MISSES = {
 ADDED_BYTES_OF_EXCEPTION_MAX = 8 * MIB
 
 
-def started(directory) -> Node:
-    node = Node(directory, arguments=("--audit-log", str(directory / "audit.log")))
-    node.found_closed()
-    node.start()
-    return node
-
-
 @pytest.fixture(scope="module")
-def make(tmp_path_factory):
-    node = started(tmp_path_factory.mktemp("cost"))
+def make(start_closed_for_module):
+    node = start_closed_for_module("--audit-log", "audit.log")
     yield Requests(node)
-    errors = node.unexpected_errors()
-    node.stop()
-    node.remove()
-    assert errors == []
+    assert node.unexpected_errors() == []
 
 
 def port_of(request) -> int:

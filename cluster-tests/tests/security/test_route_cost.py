@@ -3,13 +3,11 @@
 import contextlib
 import re
 import time
-from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 
 import pytest
 
-from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.node import Node, free_port
 from squorum_tests.size import LONG
 from squorum_tests.sqs.access_keys import ROOT
@@ -156,21 +154,18 @@ class Routes:
 
 
 @pytest.fixture(scope="module")
-def routes(tmp_path_factory) -> Iterator[Routes]:
-    directory = tmp_path_factory.mktemp("route-cost")
+def routes(start_closed_for_module) -> Routes:
     function = f"function=http://127.0.0.1:{free_port()}/"
-    node = Node(directory, arguments=("--audit-log", "audit.log", "--function", function))
-    node.found_closed()
-    with started(node):
-        make = Requests(node)
-        # The queue has the same name.
-        topic = make.sns.create_topic(Name="plain")["TopicArn"]
-        filtered = {"FilterPolicy": '{"a":[1]}', "FilterPolicyScope": "MessageBody"}
-        queue = make.arn("plain")
-        make.sns.subscribe(TopicArn=topic, Protocol="sqs", Endpoint=queue, Attributes=filtered)
-        mapping = Mapping(lambda_at(node.endpoint, ROOT), queue, "function", Enabled=False)
-        names = {"uuid": mapping.uuid, "arn": mapping.arn, "account": topic.split(":")[4]}
-        yield Routes(node, {**names, "name": "plain", "group": "default"})
+    node = start_closed_for_module("--audit-log", "audit.log", "--function", function)
+    make = Requests(node)
+    # The queue has the same name.
+    topic = make.sns.create_topic(Name="plain")["TopicArn"]
+    filtered = {"FilterPolicy": '{"a":[1]}', "FilterPolicyScope": "MessageBody"}
+    queue = make.arn("plain")
+    make.sns.subscribe(TopicArn=topic, Protocol="sqs", Endpoint=queue, Attributes=filtered)
+    mapping = Mapping(lambda_at(node.endpoint, ROOT), queue, "function", Enabled=False)
+    names = {"uuid": mapping.uuid, "arn": mapping.arn, "account": topic.split(":")[4]}
+    return Routes(node, {**names, "name": "plain", "group": "default"})
 
 
 @pytest.mark.parametrize(

@@ -13,11 +13,11 @@ from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.every_action import json_call
-from squorum_tests.sqs.identities import new_user
+from squorum_tests.sqs.identities import delete_user, new_user
 from squorum_tests.sqs.policies import allow, deny, document, trust
-from squorum_tests.sqs.queue import Queue, code_of, create_queue
+from squorum_tests.sqs.queue import code_of, create_queue
 from squorum_tests.sqs.redrive import dead_letter, ended_task, redrive_policy, send_dead_letters
-from squorum_tests.sqs.signatures import Request, Signer
+from squorum_tests.sqs.signatures import call_admin
 from squorum_tests.sqs.topic import Topic, envelope_in, follow, queue_at, sns_at
 
 OTHER = OTHER_ACCOUNTS[0]
@@ -27,14 +27,9 @@ def arn_of_user(name):
     return f"arn:aws:iam::{ACCOUNT}:user/{name}"
 
 
-def recreate(iam, user, name, key):
-    iam.delete_access_key(UserName=name, AccessKeyId=key.id)
-    iam.delete_user(UserName=name)
-    return user(name=name)
-
-
-def as_user(node, key, queue):
-    return Queue(client.of_service("sqs", node.endpoint, key), queue.url)
+def recreate(iam, name):
+    delete_user(iam, name)
+    return new_user(iam, name)
 
 
 def explain(node, **parameters):
@@ -82,11 +77,11 @@ def test_a_peek_needs_that_receiving_is_not_denied(node, sqs, queue, user, uniqu
     denied, allowed = user(peeks, *own.get(by, []), name=(name := unique())), user(peeks)
     if by == "queue policy":
         pay.set(Policy=document(deny("sqs:*", Principal={"AWS": arn_of_user(name)})))
-    host = f"{node.place.host}:{node.admin_port}"
-    peek = Request("GET", host, f"/queues/{ACCOUNT}/{pay.name}/messages")
-    answer = Signer(denied, service="squorum").sign(peek).send()
+    peek = f"/queues/{ACCOUNT}/{pay.name}/messages"
+
+    answer = call_admin(denied, node, peek)
     assert (answer.status, b"explicit deny" in answer.body) == (403, True), answer
-    assert b"secret" in Signer(allowed, service="squorum").sign(peek).send().body
+    assert b"secret" in call_admin(allowed, node, peek).body
 
 
 @pytest.mark.parametrize("by", ["name", "tag"])
@@ -130,11 +125,11 @@ def test_explain_and_simulations_use_the_keys_of_a_session(node, iam, queue, uni
         assert simulated["EvaluationResults"][0]["EvalDecision"] == "explicitDeny"
 
 
-def test_conditions_ignore_the_case_of_any_tag_key(node, sqs, queue, user):
+def test_conditions_ignore_the_case_of_any_tag_key(sqs, queue, user, used_by):
     sqs.tag_queue(QueueUrl=(pay := queue()).url, Tags={"Ärger": "yes"})
     tagged = {"StringEquals": {"aws:ResourceTag/Ärger": "yes"}}
     key = user(allow("sqs:*"), deny("sqs:*", Condition=tagged))
-    assert code_of(as_user(node, key, pay).send) == "AccessDenied"
+    assert code_of(used_by(pay, key).send) == "AccessDenied"
 
 
 def test_only_a_kms_key_keeps_anonymous_callers_out(make_node):
@@ -195,16 +190,18 @@ def test_old_links_work_with_a_setting(serve):
     assert topic.subscriptions() == []
 
 
-def test_explain_agrees_with_the_request_for_a_recreated_user(node, iam, queue, user, unique):
+def test_explain_agrees_with_the_request_for_a_recreated_user(
+    node, iam, queue, user, used_by, unique
+):
     key = user(name=(name := unique()))
     named = allow("sqs:SendMessage", Principal={"AWS": arn_of_user(name)})
     (pay := queue()).set(Policy=document(named))
     for expected, code in (("allowed", None), ("not-allowed", "AccessDenied")):
-        assert code_of(as_user(node, key, pay).send) == code
+        assert code_of(used_by(pay, key).send) == code
         assert (
             explain(node, user=name, action="SendMessage", queue=pay.name)["decision"] == expected
         )
-        key = recreate(iam, user, name, key)
+        key = recreate(iam, name)
 
 
 def test_explain_knows_topics_and_further_permissions(node, topic, queue, user, unique):
@@ -220,16 +217,16 @@ def test_explain_knows_topics_and_further_permissions(node, topic, queue, user, 
     assert (explained["decision"], explained["action"]) == ("not-allowed", "sqs:ReceiveMessage")
 
 
-def test_a_rejected_change_does_not_bind_a_policy_to_a_new_user(node, iam, queue, user, unique):
-    key = user(name=(name := unique()))
+def test_a_rejected_change_does_not_bind_a_policy_to_a_new_user(iam, queue, user, used_by, unique):
+    user(name=(name := unique()))
     policy = document(allow("sqs:SendMessage", Principal={"AWS": arn_of_user(name)}))
     (pay := queue()).set(Policy=policy)
-    key = recreate(iam, user, name, key)
+    key = recreate(iam, name)
     missing = json.dumps({"deadLetterTargetArn": pay.arn + "x", "maxReceiveCount": 1})
     assert code_of(lambda: pay.set(Policy=policy, RedrivePolicy=missing)) is not None
-    assert code_of(as_user(node, key, pay).send) == "AccessDenied"
+    assert code_of(used_by(pay, key).send) == "AccessDenied"
     pay.set(Policy=policy)
-    assert code_of(as_user(node, key, pay).send) is None
+    assert code_of(used_by(pay, key).send) is None
 
 
 def test_a_rejected_create_queue_stores_no_record(node, sqs, user, unique):

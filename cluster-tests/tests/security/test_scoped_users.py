@@ -5,6 +5,7 @@ import pytest
 from squorum_tests.nodes.shell import Shell
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
+from squorum_tests.sqs.identities import printed_key
 from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.schedule import new_role
 
@@ -15,10 +16,8 @@ def root(start_closed_for_module, tmp_path_factory):
 
 
 def add(root: Shell, options: str) -> Shell:
-    key = root.json("user", "add", *options.split())
-    return root.having(
-        AWS_ACCESS_KEY_ID=key["access_key_id"], AWS_SECRET_ACCESS_KEY=key["secret_access_key"]
-    )
+    key = printed_key(root.json("user", "add", *options.split()))
+    return root.having(**key.environment)
 
 
 def test_queues(root):

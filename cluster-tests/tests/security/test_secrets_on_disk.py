@@ -8,7 +8,6 @@ from dataclasses import dataclass
 
 import pytest
 
-from squorum_tests.faults.fake_kms import FakeKms
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.commands import run_as_user
@@ -66,10 +65,8 @@ class Markers:
 def encrypt(request):
     """Configures a node to encrypt from its next start on."""
     if request.param == "file":
-        yield lambda node: keys.use_master_keys(node, "one")
-    else:
-        with FakeKms() as kms:
-            yield kms.configure
+        return lambda node: keys.use_master_keys(node, "one")
+    return request.getfixturevalue("kms").configure
 
 
 def give_root_key(node):
@@ -118,21 +115,20 @@ def test_a_new_cluster_stores_no_secret_in_plaintext(make_node, encrypt):
     assert "No valid key was ever stored in plaintext" in keys.run_keys(node).stdout
 
 
-def test_moving_to_a_kms_and_between_its_keys_exposes_nothing(make_node):
+def test_moving_to_a_kms_and_between_its_keys_exposes_nothing(make_node, kms):
     node = make_node()
     root = give_root_key(node)
     keys.use_master_keys(node, "one")
     node.start()
     markers = Markers.plant(node, root, "marked")
-    with FakeKms() as kms:
-        for kms_key in ("first", "second"):
-            previous = keys.keys(node)["master_key"]
-            assert node.stop() == 0
-            kms.configure(node, kms_key).start()
-            wait_for(lambda previous=previous: keys.keys(node)["master_key"] != previous)
-            keys.wait_until_sealed(node, keys.keys(node)["master_key"].split("/")[0])
-        assert markers.found_in(copy_disk(node)) == set()
-        assert reported_secrets(node) == {}
+    for kms_key in ("first", "second"):
+        previous = keys.keys(node)["master_key"]
+        assert node.stop() == 0
+        kms.configure(node, kms_key).start()
+        wait_for(lambda previous=previous: keys.keys(node)["master_key"] != previous)
+        keys.wait_until_sealed(node, keys.keys(node)["master_key"].split("/")[0])
+    assert markers.found_in(copy_disk(node)) == set()
+    assert reported_secrets(node) == {}
 
 
 def test_the_largest_credentials_file_exposes_only_the_receipt_handle_key(make_node):

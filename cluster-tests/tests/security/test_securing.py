@@ -1,7 +1,5 @@
 """A cluster that takes anybody gets access keys and closes, or is founded closed."""
 
-import http.client
-import json
 from pathlib import Path
 
 import pytest
@@ -9,6 +7,7 @@ import pytest
 from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.load import loading
 from squorum_tests.nodes.node import Node
+from squorum_tests.nodes.peer_port import refusal
 from squorum_tests.nodes.securing import root_keys, run_secure, secure
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import ANY, OTHER_ACCOUNTS, ROOT, AccessKey
@@ -16,9 +15,7 @@ from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow, document
 from squorum_tests.sqs.queue import code_of
-from squorum_tests.sqs.signatures import Request, Signer
-
-DEADLINE_SECONDS = 30.0
+from squorum_tests.sqs.signatures import Request, Signer, admin_request
 
 
 def send_code(node: Node, key: AccessKey, url: str) -> str | None:
@@ -52,23 +49,14 @@ def test_a_cluster_closes_under_load(open_cluster, unique):
     assert secure(cluster, "--check")["authentication"] == "enabled"
 
 
-def post_access(node: Node, step: str, **headers: str) -> int:
-    connection = http.client.HTTPConnection(node.place.host, node.admin_port, timeout=30)
-    try:
-        given = {"Content-Type": "application/json", **headers}
-        connection.request("POST", "/access", json.dumps({"step": step}), given)
-        return connection.getresponse().status
-    finally:
-        connection.close()
-
-
 def test_no_stranger_is_there_first(own_node):
     """SeaweedFS: everything was open until the first identity, which anybody could make."""
     cluster = Cluster([own_node])
     host = f"{own_node.place.host}:{own_node.port}"
     for step in ("prepare", "enable"):
-        for token in ({}, {"X-Squorum-Owner": ""}, {"X-Squorum-Owner": "x"}):
-            assert post_access(own_node, step, **token) == 403
+        for token in ({}, {"x_squorum_owner": ""}, {"x_squorum_owner": "x"}):
+            request = admin_request(own_node, "/access", {"step": step})
+            assert request.having(**token).send().status == 403
     strangers = [ANY, AccessKey(ACCOUNT, "x"), AccessKey("root", "x" * 40), AccessKey("", "")]
     for stranger in strangers[:-1]:
         iam = client.of_service("iam", own_node.endpoint, stranger)
@@ -173,6 +161,4 @@ def test_no_node_starts_with_a_file_of_no_use(make_node, tmp_path, text):
         file.touch(0o600)
         file.write_text(text)
     node.environment["SQUORUM_ROOT_CREDENTIALS_FILE"] = str(file)
-    node.spawn()
-    assert node.process.wait(DEADLINE_SECONDS) == 1
-    assert f"cannot use --root-credentials-file {file}" in node.log_tail()
+    assert f"cannot use --root-credentials-file {file}" in refusal(node)

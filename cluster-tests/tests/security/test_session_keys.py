@@ -6,8 +6,9 @@ from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.identities import new_key, new_user, session_of
-from squorum_tests.sqs.policies import allow, document, trust
+from squorum_tests.sqs.policies import allow, trust
 from squorum_tests.sqs.queue import code_of
+from squorum_tests.sqs.schedule import new_role
 from squorum_tests.sqs.signatures import Request, Signer
 
 ENDED = "InvalidClientTokenId"
@@ -27,8 +28,7 @@ def check_sessions_end(nodes, name):
 
     iam = client.of_service("iam", nodes[0].endpoint, ROOT)
     key, other_key = new_user(iam, name, allow("*")), new_key(iam, name)
-    role = iam.create_role(RoleName=name, AssumeRolePolicyDocument=trust(ACCOUNT))["Role"]["Arn"]
-    iam.put_role_policy(RoleName=name, PolicyName="own", PolicyDocument=document(allow("*")))
+    role = new_role(iam, name, allow("*"), trust=trust(ACCOUNT))
     own = session_of(sts(key).get_session_token())
     sessions, other = (own, assume(key), assume(assume(own))), assume(other_key)
     clients = [sts(it, node) for it in sessions for node in nodes]

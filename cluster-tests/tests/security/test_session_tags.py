@@ -7,12 +7,9 @@ from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.identities import session_of
 from squorum_tests.sqs.policies import allow, document
 from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.topic import tags
 
 SESSION = ["sts:AssumeRole", "sts:TagSession", "sts:SetSourceIdentity"]
-
-
-def tags(**pairs):
-    return [{"Key": key, "Value": value} for key, value in pairs.items()]
 
 
 @pytest.fixture

@@ -57,7 +57,6 @@ def terraform(closed_cluster, tmp_path):
     environment = {
         **clients.environment(""),
         **ROOT.environment,
-        "AWS_EC2_METADATA_DISABLED": "true",
         "CHECKPOINT_DISABLE": "1",
         "TF_CLI_CONFIG_FILE": os.devnull,
         "TF_IN_AUTOMATION": "1",

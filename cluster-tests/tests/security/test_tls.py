@@ -1,32 +1,27 @@
 """TLS with clients: what they need, what is refused, and certificates that change."""
 
 import json
-import os
 import re
 import signal
 import socket
 import ssl
-import subprocess
 import time
 import urllib.request
+from functools import partial
 
 import boto3
 import pytest
 from botocore.config import Config
 from botocore.exceptions import ClientError, SSLError
 
+from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.nodes.keys import make_certificates
-from squorum_tests.nodes.node import Node, binary
+from squorum_tests.nodes.node import Node
+from squorum_tests.nodes.peer_port import refusal
 from squorum_tests.sqs import access_keys, client
+from squorum_tests.sqs.encryption import offering_tls
 from squorum_tests.sqs.signatures import Request
 from squorum_tests.waiting import wait_for
-
-
-def run(*arguments: str, **environment: str) -> subprocess.CompletedProcess:
-    command = [str(binary("squorum", "SQUORUM_BINARY")), *arguments]
-    return subprocess.run(
-        command, capture_output=True, text=True, timeout=60, env={**os.environ, **environment}
-    )
 
 
 @pytest.fixture
@@ -40,9 +35,8 @@ def certificates(tmp_path):
 def node(make_node, certificates) -> Node:
     """Shows its certificate to whoever begins with TLS."""
     node = make_node()
-    node.environment["SQUORUM_TLS_CERTIFICATE"] = str(certificates / "node1/node.pem")
-    node.environment["SQUORUM_TLS_KEY"] = str(certificates / "node1/node-key.pem")
-    node.environment["SQUORUM_REQUIRE_TLS"] = "false"
+    folder = certificates / "node1"
+    node.environment |= offering_tls(folder / "node.pem", folder / "node-key.pem")
     node.start()
     return node
 
@@ -128,7 +122,7 @@ def status_over_tls(node: Node, ca) -> int:
 
 @pytest.mark.core
 def test_commands_speak_tls(node, certificates):
-    ca = str(certificates / "ca.pem")
+    run, ca = partial(run_as_user, node.directory), str(certificates / "ca.pem")
     admin = f"https://localhost:{node.admin_port}"
     assert run("health", "--admin", admin, "--ca", ca).returncode == 0
     status = run("status", "--admin", admin, "-o", "json", AWS_CA_BUNDLE=ca)
@@ -188,6 +182,4 @@ def names_in_certificate(node: Node, ca) -> list[str]:
 def test_what_is_missing_is_said(make_node, settings, told):
     node = make_node()
     node.environment.update(settings)
-    node.spawn()
-    assert node.process.wait(60) == 1
-    assert told in node.log_tail()
+    assert told in refusal(node)

@@ -1,17 +1,16 @@
 """Who may use a topic, and which queues take its messages."""
 
-import re
-
 import pytest
 from botocore import xform_name
 
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.securing import run_secure, secure
-from squorum_tests.repository import ROOT as REPOSITORY
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, AccessKey, root_of
 from squorum_tests.sqs.client import ACCOUNT
+from squorum_tests.sqs.declared import declared_actions
+from squorum_tests.sqs.identities import delete_user
 from squorum_tests.sqs.policies import allow, deny, document
 from squorum_tests.sqs.queue import code_of, create_queue, refused
 from squorum_tests.sqs.topic import (
@@ -46,9 +45,8 @@ def test_every_action_asks_who_calls(node, sns, topic, user):
         "Attributes": {"a": "b"},
     }
     strangers = (user(), AccessKey(ROOT.id, "wrong"))
-    source = (REPOSITORY / "crates/api/aws/src/sns/generated.rs").read_text()
     # A token is all that a confirmation needs.
-    actions = set(re.findall(r'"(\w+)" => Some', source)) - {"ConfirmSubscription"}
+    actions = declared_actions("sns") - {"ConfirmSubscription"}
     assert len(actions) > 30
     nobody, forger = (client.of_service("sns", node.endpoint, key) for key in strangers)
     foreigner = client.of_service("sns", node.endpoint, root_of(OTHER))
@@ -122,14 +120,8 @@ def test_rights_of_a_user(node, sns, topic, user):
 
 def test_a_policy_means_the_user_who_had_the_name(node, iam, topic, user):
     def publishes(key):
-        return (
-            code_of(
-                lambda: client.of_service("sns", node.endpoint, key).publish(
-                    TopicArn=topic.arn, Message="m"
-                )
-            )
-            is None
-        )
+        sns = client.of_service("sns", node.endpoint, key)
+        return code_of(lambda: sns.publish(TopicArn=topic.arn, Message="m")) is None
 
     key = user(name=topic.name)
     topic.set(
@@ -138,8 +130,7 @@ def test_a_policy_means_the_user_who_had_the_name(node, iam, topic, user):
         )
     )
     assert publishes(key)
-    iam.delete_access_key(UserName=topic.name, AccessKeyId=key.id)
-    iam.delete_user(UserName=topic.name)
+    delete_user(iam, topic.name)
     anew = user(name=topic.name)
     topic.sns.add_permission(
         TopicArn=topic.arn, Label="l", AWSAccountId=[OTHER], ActionName=["Publish"]

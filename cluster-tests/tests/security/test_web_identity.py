@@ -10,7 +10,6 @@ import pytest
 from botocore.exceptions import ClientError
 
 from squorum_tests.nodes.commands import environment_of_user, run_as_user
-from squorum_tests.nodes.node import Node
 from squorum_tests.programs.documents import blocks
 from squorum_tests.programs.oidc_issuer import (
     AUDIENCE,
@@ -255,15 +254,10 @@ def test_commands_need_only_the_environment(issuer, pod, tmp_path):
     assert done.stderr.count("Incorrect token audience") == 1
 
 
-def test_the_variables_do_not_break_commands_without_authentication(pod, tmp_path):
-    node = Node(tmp_path / "open")
-    try:
-        node.start()
-        admin = f"http://127.0.0.1:{node.admin_port}"
-        addresses = {"AWS_ENDPOINT_URL": node.endpoint, "SQUORUM_ADMIN": admin}
-        done = run_as_user(tmp_path, "export", **pod | addresses)
-    finally:
-        node.remove()
+def test_the_variables_do_not_break_commands_without_authentication(own_node, pod, tmp_path):
+    admin = f"http://127.0.0.1:{own_node.admin_port}"
+    addresses = {"AWS_ENDPOINT_URL": own_node.endpoint, "SQUORUM_ADMIN": admin}
+    done = run_as_user(tmp_path, "export", **pod | addresses)
     assert done.returncode == 0, done.stderr
     assert "Authentication is not set up" in done.stderr
 
