@@ -5,6 +5,7 @@ import time
 import pytest
 
 from squorum_tests.programs.function import ERROR, THROTTLED, receive_count
+from squorum_tests.programs.migration import fill
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.mapping import PARTIAL_RESPONSES
@@ -12,12 +13,6 @@ from squorum_tests.waiting import wait_for
 
 # Calls beyond the limit would start within this time, unless the machine is very busy.
 SETTLE_SECONDS = 0.3
-
-
-def fill(source, count):
-    for first in range(0, count, 10):
-        numbers = range(first, min(first + 10, count))
-        source.send_batch([{"Id": str(n), "MessageBody": str(n)} for n in numbers])
 
 
 def running(function, at_least):

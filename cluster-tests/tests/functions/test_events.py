@@ -134,6 +134,9 @@ def test_signatures_match_those_of_botocore(node_with):
     node.environment |= key.environment
     node.start()
     request = call_once(node, function)
+    # Iterating over the headers gives their names exactly as they were sent.
+    spelled = {"Host", "Content-Type", "Content-Length", "User-Agent", "Authorization"}
+    assert set(request.headers) >= {*spelled, "X-Amz-Date", "X-Amz-Security-Token"}
     parts = request.headers["Authorization"].removeprefix("AWS4-HMAC-SHA256 ").split(",")
     given = dict(part.strip().split("=") for part in parts)
     moment, signed = request.headers["X-Amz-Date"], given["SignedHeaders"].split(";")

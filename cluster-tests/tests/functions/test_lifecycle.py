@@ -106,7 +106,7 @@ def test_mappings_survive_restarts_and_outlive_their_function(node_with):
     assert_left_alone(paused, function)
 
 
-def test_a_stopping_node_waits_for_running_calls(node_with):
+def with_a_running_call(node_with):
     node = node_with(function := Function("resize"))
     node.start()
     source = new_queue(node)
@@ -114,6 +114,11 @@ def test_a_stopping_node_waits_for_running_calls(node_with):
     function.hold()
     source.send()
     function.wait_until_running(1)
+    return node, function, source
+
+
+def test_a_stopping_node_waits_for_running_calls(node_with):
+    node, function, source = with_a_running_call(node_with)
     node.process.send_signal(signal.SIGTERM)
     time.sleep(0.5)
     function.release()
@@ -124,13 +129,7 @@ def test_a_stopping_node_waits_for_running_calls(node_with):
 
 @pytest.mark.long("waits for the grace period and for a visibility timeout")
 def test_a_hanging_call_delays_a_stop_by_at_most_ten_seconds(node_with):
-    node = node_with(function := Function("resize"))
-    node.start()
-    source = new_queue(node)
-    Mapping(lambda_at(node.endpoint), source.arn, "resize")
-    function.hold()
-    source.send()
-    function.wait_until_running(1)
+    node, function, source = with_a_running_call(node_with)
     assert node.stop(deadline_seconds=20) == 0
     function.release()
     node.start()

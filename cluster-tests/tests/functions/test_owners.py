@@ -22,6 +22,7 @@ from squorum_tests.sqs.mapping import (
 )
 from squorum_tests.sqs.policies import allow, deny, document, trust
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.schedule import new_role
 from squorum_tests.waiting import wait_for
 
 EVERYTHING = allow(["lambda:*", "sqs:*"])
@@ -120,15 +121,14 @@ def test_a_locked_out_owner_reads_nothing_during_or_after_its_removal(
 
 @pytest.mark.parametrize("is_deleted", [False, True], ids=["without policies", "deleted"])
 def test_apply_takes_over_the_mapping_of_a_role(node, iam, jobs, unique, tmp_path, is_deleted):
-    role = iam.create_role(RoleName=(name := unique()), AssumeRolePolicyDocument=trust(ACCOUNT))
-    iam.put_role_policy(RoleName=name, PolicyName="p", PolicyDocument=document(EVERYTHING))
+    role = new_role(iam, name := unique(), EVERYTHING, trust=trust(ACCOUNT))
     sts = client.of_service("sts", node.endpoint, new_user(iam, name, allow("sts:*")))
-    session = session_of(sts.assume_role(RoleArn=role["Role"]["Arn"], RoleSessionName="deploy"))
+    session = session_of(sts.assume_role(RoleArn=role, RoleSessionName="deploy"))
     Mapping(lambda_at(node.endpoint, session), jobs.arn, "work", **PARTIAL_RESPONSES)
     # The session ends with the key of this user, but the mapping belongs to the role.
     delete_user(iam, name)
     assert_delivers(jobs)
-    iam.delete_role_policy(RoleName=name, PolicyName="p")
+    iam.delete_role_policy(RoleName=name, PolicyName="own")
     if is_deleted:
         iam.delete_role(RoleName=name)
     assert_stopped(node, jobs, "no longer exists" if is_deleted else "has no policies")
@@ -192,14 +192,11 @@ def test_statements_about_the_network_do_not_apply(iam, jobs, owner):
 
 def test_a_session_keeps_its_tags_and_its_limits(node, iam, jobs, unique):
     trusted = trust(ACCOUNT).replace('"sts:AssumeRole"', '"sts:*"')
-    role = iam.create_role(RoleName=(name := unique()), AssumeRolePolicyDocument=trusted)["Role"]
     untagged = deny("sqs:*", Condition={"StringNotEquals": {"aws:PrincipalTag/team": "a"}})
-    iam.put_role_policy(
-        RoleName=name, PolicyName="p", PolicyDocument=document(EVERYTHING, untagged)
-    )
+    role = new_role(iam, unique(), EVERYTHING, untagged, trust=trusted)
     sts = client.of_service("sts", node.endpoint, new_user(iam, unique(), allow("sts:*")))
     session = sts.assume_role(
-        RoleArn=role["Arn"],
+        RoleArn=role,
         RoleSessionName="deploy",
         Tags=[{"Key": "team", "Value": "a"}],
         Policy=document(allow("lambda:*"), allow("sqs:*", Condition=OF_TEAM)),
