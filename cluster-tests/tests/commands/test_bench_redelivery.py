@@ -1,13 +1,12 @@
 """`squorum bench` accepts the redelivery that a delayed response causes."""
 
 import json
-import subprocess
 import threading
 
 import pytest
 
 from squorum_tests.faults.sqs_proxy import proxy
-from squorum_tests.nodes.node import binary
+from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.variants import long_variant
 
 
@@ -27,18 +26,9 @@ def test_a_response_arrives_after_its_message_was_deleted(own_node, mode):
 
     with proxy(own_node.endpoint, delay_first_delivery) as endpoint:
         options = f"{mode} --messages 1 --consumers 2 --visibility-timeout 1s --linger 2s --json"
-        done = subprocess.run(
-            [
-                binary("squorum", "SQUORUM_BINARY"),
-                "bench",
-                "--endpoint",
-                endpoint,
-                *options.split(),
-            ],
-            env={"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test"},
-            capture_output=True,
-            timeout=120,
-        )
+        arguments = ("bench", "--endpoint", endpoint, *options.split())
+        key = {"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test"}
+        done = run_as_user(own_node.directory, *arguments, **key)
     report = json.loads(done.stdout)
     assert (done.returncode, report["duplicates"], report["errors"]) == (0, 0, 0), report
     assert report["redelivered"] >= 1

@@ -2,8 +2,7 @@
 
 import pytest
 
-from squorum_tests.nodes.cluster import started
-from squorum_tests.nodes.node import Node, free_port
+from squorum_tests.nodes.node import free_port
 from squorum_tests.nodes.shell import Shell
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.identities import new_user
@@ -12,12 +11,10 @@ from squorum_tests.waiting import wait_for
 
 
 @pytest.fixture(scope="module")
-def anonymous(tmp_path_factory):
-    node = Node(tmp_path_factory.mktemp("closed"))
-    node.found_closed()
-    with started(node):
-        yield Shell(tmp_path_factory.mktemp("home"), node)
-        assert node.unexpected_errors() == []
+def anonymous(start_closed_for_module, tmp_path_factory):
+    node = start_closed_for_module()
+    yield Shell(tmp_path_factory.mktemp("home"), node)
+    assert node.unexpected_errors() == []
 
 
 @pytest.fixture

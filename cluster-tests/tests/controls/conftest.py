@@ -78,3 +78,8 @@ def topic(topic):
     """The topic is deleted afterwards, so that its retries do not outlast the test."""
     yield topic
     topic.delete()
+
+
+@pytest.fixture
+def dead(queue):
+    return queue()

@@ -35,11 +35,6 @@ def function_error(text: str) -> Response:
 
 
 @pytest.fixture
-def dead(queue):
-    return queue()
-
-
-@pytest.fixture
 def source(queue, dead):
     """A queue that allows one receive."""
     return queue(RedrivePolicy=policy(dead.name, 1))

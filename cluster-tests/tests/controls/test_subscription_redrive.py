@@ -26,11 +26,6 @@ SIGNED_FIELDS = "Message MessageId Subject Timestamp TopicArn Type"
 
 
 @pytest.fixture
-def dead(queue):
-    return queue()
-
-
-@pytest.fixture
 def broken(topic, route, dead):
     """Makes webhooks whose notifications become dead letters after one attempt."""
 

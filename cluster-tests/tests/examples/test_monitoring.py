@@ -16,13 +16,15 @@ import pytest
 
 from squorum_tests import needs
 from squorum_tests.machines import network
+from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import peers_on_loopback
-from squorum_tests.nodes.node import binary, free_port
+from squorum_tests.nodes.node import free_port
 from squorum_tests.programs.documents import shown
 from squorum_tests.repository import ROOT
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT as ROOT_KEY
-from squorum_tests.sqs.queue import Queue, create_queue
+from squorum_tests.sqs.encryption import offering_tls
+from squorum_tests.sqs.queue import create_queue
 from squorum_tests.sqs.redrive import redrive_policy
 from squorum_tests.sqs.topic import Topic, sns_at
 from squorum_tests.sqs.web_subscriber import function_arn, subscribe
@@ -182,8 +184,7 @@ def certify(node, directory: Path, days: int) -> None:
     command = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=node"]
     command += ["-days", str(days), "-out", certificate, "-keyout", key]
     subprocess.run(command, check=True, capture_output=True)
-    node.environment |= {"SQUORUM_TLS_CERTIFICATE": str(certificate), "SQUORUM_TLS_KEY": str(key)}
-    node.environment["SQUORUM_REQUIRE_TLS"] = "false"
+    node.environment |= offering_tls(certificate, key)
 
 
 @contextlib.contextmanager
@@ -238,8 +239,7 @@ def test_alerts_fire_in_a_real_prometheus(make_cluster, tmp_path):
         dead = create_queue(sqs, "dead")
         policy = redrive_policy(dead)
         for number in range(6):
-            created = sqs.create_queue(QueueName=f"q{number}", Attributes={"RedrivePolicy": policy})
-            queue = Queue(sqs, created["QueueUrl"])
+            queue = create_queue(sqs, f"q{number}", RedrivePolicy=policy)
             queue.send()
             queue.receive_one(VisibilityTimeout=0)
             assert queue.receive(wait=1) == []
@@ -255,9 +255,7 @@ def test_alerts_fire_in_a_real_prometheus(make_cluster, tmp_path):
 
 def test_the_example_is_well_formed_and_names_metrics_that_exist(make_node, promtool, tmp_path):
     own_node = make_node(arguments=peers_on_loopback(1)[0])
-    command = [binary("squorum", "SQUORUM_BINARY"), "certificates", "--out", tmp_path / "tls"]
-    subprocess.run([*command, "--name", "node", "--host", "127.0.0.1"], check=True)
-    own_node.environment["SQUORUM_CLUSTER_TLS_DIRECTORY"] = str(tmp_path / "tls/node")
+    keys.use_cluster_certificate(own_node, tmp_path / "tls", "node")
     own_node.environment["SQUORUM_REPLICATION_FACTOR"] = "3"
     own_node.environment["SQUORUM_MAX_QUEUES_PER_ACCOUNT"] = "100"
     if "SQUORUM_TLS_KEY" not in own_node.environment:

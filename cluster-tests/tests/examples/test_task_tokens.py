@@ -21,7 +21,7 @@ def test_executions_wait_for_the_worker(node, tmp_path):
     if access_keys.is_secured or encryption.scheme() == "https":
         pytest.skip("moto sends plain HTTP with made-up credentials")
     command = [sys.executable, str(EXAMPLE / "demo.py"), "--moto", str(moto.SERVER)]
-    printed = clients.run(command, node.endpoint, tmp_path, AWS_EC2_METADATA_DISABLED="true")
+    printed = clients.run(command, node.endpoint, tmp_path)
     assert [printed] == blocks("examples/task_tokens/README.md", "text")
 
 

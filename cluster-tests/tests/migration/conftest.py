@@ -7,27 +7,18 @@ from squorum_tests.sqs import client
 
 
 @pytest.fixture
-def start_node(serve):
-    def start() -> str:
-        node = serve("--shards", "2")
-        return node.endpoint
-
-    return start
-
-
-@pytest.fixture
-def source(request, start_node):
+def source(request, serve):
     """The source's URL. It is a Squorum node unless the test is parametrized with `moto`."""
     if getattr(request, "param", "squorum") == "squorum":
-        yield start_node()
+        yield serve("--shards", "2").endpoint
         return
     with moto.running() as server:
         yield server.endpoint
 
 
 @pytest.fixture
-def target(start_node):
-    return start_node()
+def target(serve):
+    return serve("--shards", "2").endpoint
 
 
 @pytest.fixture

@@ -17,6 +17,7 @@ from squorum_tests.programs.migration import (
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
 from squorum_tests.sqs.queue import create_queue
+from squorum_tests.sqs.redrive import redrive_policy
 from squorum_tests.sqs.topic import sns_at
 from squorum_tests.variants import long_variant
 
@@ -33,15 +34,11 @@ ATTRIBUTES = {
 TRACE = "Root=1-5759e988-bd862e3fe1be46a994272793;Sampled=1"
 
 
-def redrive(dead, count: int) -> str:
-    return json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": count})
-
-
 @pytest.mark.core
 @both_sources
 def test_definitions_and_messages_arrive(source, target, old, new):
     dead = create_queue(old, "dead")
-    jobs = create_queue(old, "jobs", VisibilityTimeout="77", RedrivePolicy=redrive(dead, 5))
+    jobs = create_queue(old, "jobs", VisibilityTimeout="77", RedrivePolicy=redrive_policy(dead, 5))
     old.tag_queue(QueueUrl=jobs.url, Tags={"team": "blue"})
     topic = sns_at(source).create_topic(Name="events")["TopicArn"]
     sns_at(source).subscribe(TopicArn=topic, Protocol="sqs", Endpoint=jobs.arn)
@@ -78,7 +75,7 @@ def test_definitions_and_messages_arrive(source, target, old, new):
 def test_hidden_messages_are_waited_for_and_dead_letters_come_last(source, target, old, new):
     """The dead-letter queue is empty until the command itself receives from `jobs`."""
     dead = create_queue(old, "a-dead")
-    jobs = create_queue(old, "jobs", RedrivePolicy=redrive(dead, 1))
+    jobs = create_queue(old, "jobs", RedrivePolicy=redrive_policy(dead, 1))
     slow = create_queue(old, "slow", DelaySeconds="600")
     jobs.send("poison")
     jobs.receive_one(VisibilityTimeout=2)
@@ -133,7 +130,7 @@ def test_selection_and_dry_run(source, target, old, new):
     dead = create_queue(old, "dead")
     queues = [
         dead,
-        create_queue(old, "jobs", RedrivePolicy=redrive(dead, 5)),
+        create_queue(old, "jobs", RedrivePolicy=redrive_policy(dead, 5)),
         create_queue(old, "other"),
     ]
     for queue in queues:

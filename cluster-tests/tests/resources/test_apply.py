@@ -7,8 +7,7 @@ import pytest
 
 from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.nodes.node import free_port
-from squorum_tests.programs.resources import EVERYTHING, EXAMPLE, User
-from squorum_tests.sqs.access_keys import AccessKey
+from squorum_tests.programs.resources import BARE, EVERYTHING, EXAMPLE, User
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.topic import follow
@@ -54,12 +53,7 @@ def test_a_dry_run_does_not_trigger_automatic_creation(serve, tmp_path):
 def test_a_user_needs_permissions_only_for_the_declared_queues(user, tmp_path):
     iam, name = user.client("iam"), user.region
     actions = ["sqs:CreateQueue", "sqs:GetQueueUrl", "sqs:*QueueAttributes"]
-    statement = {"Effect": "Allow", "Action": actions, "Resource": "arn:aws:sqs:*:*:own"}
-    policy = json.dumps({"Version": "2012-10-17", "Statement": [statement]})
-    iam.create_user(UserName=name)
-    iam.put_user_policy(UserName=name, PolicyName="own", PolicyDocument=policy)
-    key = iam.create_access_key(UserName=name)["AccessKey"]
-    key = AccessKey(key["AccessKeyId"], key["SecretAccessKey"])
+    key = new_user(iam, name, allow(actions, "arn:aws:sqs:*:*:own"))
     limited = User(tmp_path, user.endpoint, key, user.region)
     assert limited.apply("[queues.own]") == [("create", "own", [])]
     assert limited.apply("queues.own.delay-seconds = 1") == [("update", "own", ["delay-seconds"])]
@@ -67,14 +61,7 @@ def test_a_user_needs_permissions_only_for_the_declared_queues(user, tmp_path):
 
 
 def test_every_setting_of_an_existing_resource_can_be_changed(user, other_user):
-    user.apply("""
-        queues = { orders = {}, orders-dead = {}, secrets = {}, "jobs.fifo" = {} }
-        topics.events.subscriptions = [{ queue = "orders" }, { function = "resize" }]
-        topics."changes.fifo".subscriptions = [{ queue = "jobs.fifo" }]
-        mappings = [
-          { queue = "orders", function = "resize" },
-          { queue = "jobs.fifo", function = "resize:live" },
-        ]""")
+    user.apply(BARE)
     changes = user.apply(EVERYTHING.read_text(), "--yes")
     assert [action for action, _, _ in changes] == ["update"] * 11
     assert user.apply(EVERYTHING.read_text()) == []

@@ -3,8 +3,9 @@
 import json
 
 from squorum_tests.programs.documents import blocks
-from squorum_tests.programs.resources import EVERYTHING, PAGE, User
+from squorum_tests.programs.resources import BARE, EVERYTHING, PAGE, User
 from squorum_tests.sqs.policies import allow, document, trust
+from squorum_tests.sqs.schedule import trusting_scheduler
 from squorum_tests.sqs.topic import follow
 from squorum_tests.sqs.web_subscriber import with_masked_path
 
@@ -24,11 +25,9 @@ def undeclared(user: User, file: str, *flags: str, status: int = 0) -> dict[str,
 
 
 def scheduler_role(user: User) -> dict:
-    statement = allow("sts:AssumeRole", Principal={"Service": "scheduler.amazonaws.com"})
-    del statement["Resource"]
     return {
         user.region: {
-            "assume-role-policy": document(statement),
+            "assume-role-policy": trusting_scheduler(),
             "policy": document(allow("sqs:SendMessage")),
         }
     }
@@ -88,20 +87,12 @@ def test_what_leaves_the_file_is_a_difference_that_only_prune_removes(user, web_
 
 
 def test_pruning_gives_every_omitted_setting_its_default(user, other_user):
-    bare = """
-        queues = { orders = {}, orders-dead = {}, secrets = {}, "jobs.fifo" = {} }
-        topics.events.subscriptions = [{ queue = "orders" }, { function = "resize" }]
-        topics."changes.fifo".subscriptions = [{ queue = "jobs.fifo" }]
-        mappings = [
-          { queue = "orders", function = "resize" },
-          { queue = "jobs.fifo", function = "resize:live" },
-        ]"""
     user.apply(EVERYTHING.read_text())
     assert undeclared(user, EVERYTHING.read_text(), "--check") == {}
     assert undeclared(user, user.export(), "--check") == {}
-    user.apply(bare, "--prune", "--yes")
-    assert undeclared(user, bare, "--check") == {}
-    other_user.apply(bare)
+    user.apply(BARE, "--prune", "--yes")
+    assert undeclared(user, BARE, "--check") == {}
+    other_user.apply(BARE)
     kept = ("message-retention-period", "paused", "enabled", "tags", "fifo-throughput-scope")
     kept += ('redrive-permission = "allowAll"',)
     pruned, fresh = (

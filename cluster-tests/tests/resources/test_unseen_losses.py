@@ -3,6 +3,7 @@
 import json
 
 from squorum_tests.sqs.policies import allow, document
+from squorum_tests.sqs.schedule import trusting_scheduler
 
 
 def test_a_policy_that_cuts_off_a_subscription_needs_confirmation(user):
@@ -38,9 +39,7 @@ def test_prune_names_what_depends_on_a_queue(user):
 
 
 def test_a_schedule_whose_role_may_not_send_is_an_error(user):
-    trust = allow("sts:AssumeRole", Principal={"Service": "scheduler.amazonaws.com"})
-    del trust["Resource"]
-    role = {"assume-role-policy": document(trust)}
+    role = {"assume-role-policy": trusting_scheduler()}
     schedule = {"expression": "cron(0 3 1 1 ? 2090)", "queue": "jobs", "role": user.region}
     file = {"queues": {"jobs": {}}, "roles": {user.region: role}, "schedules": {"a": schedule}}
     first = user.try_apply(json.dumps(file))

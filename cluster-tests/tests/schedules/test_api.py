@@ -17,7 +17,7 @@ from squorum_tests.sqs.schedule import (
     fails,
     scheduler_at,
 )
-from squorum_tests.sqs.topic import queue_arn
+from squorum_tests.sqs.topic import queue_arn, tags
 
 SCOPE = f"{REGION}:{ACCOUNT}"
 QUEUE = queue_arn("jobs")
@@ -50,10 +50,6 @@ EVERYTHING = {
 def settings_of(group: Group, name: str) -> dict:
     found = group.get(name)
     return {key: it for key, it in found.items() if key not in ("Arn", "Name", "GroupName", *DATES)}
-
-
-def tags(**values: str) -> list[dict]:
-    return [{"Key": key, "Value": value} for key, value in values.items()]
 
 
 def pages_of(scheduler, action: str, member: str, **parameters) -> list[list[str]]:

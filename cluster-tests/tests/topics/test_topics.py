@@ -9,26 +9,13 @@ from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS
 from squorum_tests.sqs.client import ACCOUNT, REGION
 from squorum_tests.sqs.policies import allow, document
 from squorum_tests.sqs.queue import refused
-from squorum_tests.sqs.topic import RAW, Topic, invalid, queue_arn, sns_at
+from squorum_tests.sqs.topic import DEFAULT_RETRIES, RAW, Topic, invalid, queue_arn, sns_at, tags
 
-RETRIES = {
-    "minDelayTarget": 20,
-    "maxDelayTarget": 20,
-    "numRetries": 3,
-    "numMaxDelayRetries": 0,
-    "numNoDelayRetries": 0,
-    "numMinDelayRetries": 0,
-    "backoffFunction": "linear",
-}
 DELIVERY = {
-    "defaultHealthyRetryPolicy": RETRIES,
+    "defaultHealthyRetryPolicy": DEFAULT_RETRIES,
     "disableSubscriptionOverrides": False,
     "defaultRequestPolicy": {"headerContentType": "text/plain; charset=UTF-8"},
 }
-
-
-def tags(**pairs):
-    return [{"Key": key, "Value": value} for key, value in pairs.items()]
 
 
 @pytest.mark.sns("1.1 1.3 4.1 4.17-21 4.32 5.1")
@@ -201,7 +188,9 @@ def test_attributes(topic, fifo_topic):
 
 @pytest.mark.sns("4.15 4.22 12.14")
 def test_the_delivery_policy_is_kept(topic):
-    topic.set(DeliveryPolicy={"http": {"defaultHealthyRetryPolicy": RETRIES | {"numRetries": 9}}})
+    topic.set(
+        DeliveryPolicy={"http": {"defaultHealthyRetryPolicy": DEFAULT_RETRIES | {"numRetries": 9}}}
+    )
     http = {"defaultThrottlePolicy": {"maxReceivesPerSecond": 5}}
     topic.set(DeliveryPolicy={"http": http})
     shown = topic.attributes()
@@ -217,7 +206,11 @@ def test_the_delivery_policy_is_kept(topic):
 def test_delivery_policies_that_are_refused(topic):
     retries = "defaultHealthyRetryPolicy"
     for name, value, text in (
-        (retries, RETRIES | {"numRetries": 101}, ".numRetries must be less than or equal to 100"),
+        (
+            retries,
+            DEFAULT_RETRIES | {"numRetries": 101},
+            ".numRetries must be less than or equal to 100",
+        ),
         (retries, {"minDelayTarget": 1}, ".numRetries must be specified"),
         (
             retries,

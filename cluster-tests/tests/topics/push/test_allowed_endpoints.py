@@ -13,6 +13,7 @@ import pytest
 
 from squorum_tests import needs
 from squorum_tests.machines.name_server import TTL_SECONDS, NameServer
+from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.node import Node, free_port
 from squorum_tests.programs.web_endpoint import Response, WebEndpoint
 from squorum_tests.sqs import client
@@ -56,11 +57,9 @@ def guarded(tmp_path_factory, listener):
     node = Node(
         tmp_path_factory.mktemp("guarded"), arguments=("--push-allow", f"{listener.url}/sns")
     )
-    node.start()
-    yield Topic(sns_at(node.endpoint), "t")
-    errors = node.unexpected_errors()
-    node.remove()
-    assert errors == []
+    with started(node):
+        yield Topic(sns_at(node.endpoint), "t")
+        assert node.unexpected_errors() == []
 
 
 @pytest.mark.sns("6.18")

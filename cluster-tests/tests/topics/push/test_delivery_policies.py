@@ -8,7 +8,7 @@ import pytest
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.size import LONG
 from squorum_tests.sqs.queue import refused
-from squorum_tests.sqs.topic import RAW, invalid
+from squorum_tests.sqs.topic import DEFAULT_RETRIES, RAW, invalid
 from squorum_tests.sqs.web_subscriber import (
     CONFIRMATION,
     dead_letter,
@@ -18,15 +18,6 @@ from squorum_tests.sqs.web_subscriber import (
     retries,
 )
 
-DEFAULT_RETRIES = {
-    "minDelayTarget": 20,
-    "maxDelayTarget": 20,
-    "numRetries": 3,
-    "numMaxDelayRetries": 0,
-    "numNoDelayRetries": 0,
-    "numMinDelayRetries": 0,
-    "backoffFunction": "linear",
-}
 NEEDS_RAW = (
     "DeliveryPolicy: requestPolicy: If RawMessageDelivery is disabled the Content-Type can only be "
     "set to application/json or text/plain."

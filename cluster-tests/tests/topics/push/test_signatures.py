@@ -4,8 +4,7 @@ import json
 
 import pytest
 
-from squorum_tests.nodes import keys
-from squorum_tests.programs import clients
+from squorum_tests.programs.validator import start_for_validator
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs.topic import Topic, follow, sns_at
 from squorum_tests.sqs.web_subscriber import (
@@ -77,27 +76,17 @@ def test_a_retry_keeps_the_signature_of_the_first_attempt(topic, subscriber):
 @pytest.mark.long("needs Node.js and a node with TLS")
 def test_the_validator_of_aws_accepts_the_requests(make_node, tmp_path, web, route):
     node = make_node(arguments=("--push-allow", web.url))
-    environment = {}
-    if "SQUORUM_TLS_KEY" not in node.environment:
-        folder = keys.make_certificates(tmp_path / "tls", "node", "127.0.0.1")
-        node.environment["SQUORUM_TLS_CERTIFICATE"] = str(folder / "node.pem")
-        node.environment["SQUORUM_TLS_KEY"] = str(folder / "node-key.pem")
-        node.environment["SQUORUM_REQUIRE_TLS"] = "false"
-        environment["NODE_EXTRA_CA_CERTS"] = str(folder / "ca.pem")
-    public_url = node.environment["SQUORUM_PUBLIC_URL"] = f"https://127.0.0.1:{node.port}"
-    node.start()
+    validate = start_for_validator(node, tmp_path)
     sns, bodies = sns_at(node.endpoint), []
     for version in (1, 2):
         topic = Topic(sns, f"t{version}", SignatureVersion=version)
         hook = WebSubscriber(topic, route())
         confirmation = hook.wait_for(1, CONFIRMATION)[0].json()
-        assert confirmation["SubscribeURL"].startswith(f"{public_url}/?")
+        assert confirmation["SubscribeURL"].startswith(f"https://127.0.0.1:{node.port}/?")
         sns.confirm_subscription(TopicArn=topic.arn, Token=confirmation["Token"])
         topic.publish_batch({"Message": 'grüße\n"'}, {"Subject": "s"})
         hook.wait_for(2)
         bodies += [request.body.decode() for request in hook.route.requests]
     # This validator omits the token of an UnsubscribeConfirmation, so it also rejects those of AWS.
     forged = json.dumps(json.loads(bodies[-1]) | {"Message": "forged"})
-    command = ["node", "validate.js", *bodies, forged]
-    printed = clients.run(command, public_url, clients.PROGRAMS / "javascript", **environment)
-    assert printed.splitlines() == ["valid"] * 6 + ["The message signature is invalid."]
+    assert validate(*bodies, forged) == ["valid"] * 6 + ["The message signature is invalid."]

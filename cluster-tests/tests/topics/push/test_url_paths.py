@@ -5,10 +5,11 @@ import json
 from squorum_tests.backup.repository import Repository
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.commands import run_as_user
+from squorum_tests.nodes.shell import Shell
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
-from squorum_tests.sqs.identities import new_user
+from squorum_tests.sqs.identities import new_user, printed_key
 from squorum_tests.sqs.policies import allow
 from squorum_tests.sqs.queue import code_of, create_queue
 from squorum_tests.sqs.topic import Topic
@@ -26,11 +27,8 @@ SECRET = "no-line-has-this"
 
 def test_the_path_is_in_no_output_and_no_file(make_node, tmp_path_factory, web):
     def run(key: AccessKey, *command: str) -> str:
-        admin = f"http://127.0.0.1:{node.admin_port}"
-        urls = {"AWS_ENDPOINT_URL": node.endpoint, "SQUORUM_ADMIN": admin}
-        done = run_as_user(files, *command, **urls, **key.environment)
-        assert done.returncode == 0, done.stderr
-        return done.stdout + done.stderr
+        shell = Shell(files, node, {"AWS_ENDPOINT_URL": node.endpoint, **key.environment})
+        return "".join(shell.outputs(*command))
 
     def endpoints(key: AccessKey) -> list[str]:
         api = client.of_service("sns", node.endpoint, key)
@@ -61,7 +59,7 @@ def test_the_path_is_in_no_output_and_no_file(make_node, tmp_path_factory, web):
     ]
 
     printed = json.loads(run(ROOT, "user", "add", "pager", "--on-call", "-o", "json"))
-    pager = AccessKey(printed["access_key_id"], printed["secret_access_key"])
+    pager = printed_key(printed)
     reader = new_user(iam, "reader", allow("sns:List*"), allow("sns:Get*", topic.arn))
     assert [endpoints(it) for it in (ROOT, reader, pager)] == [urls, urls, masked]
     read = client.of_service("sns", node.endpoint, pager).get_subscription_attributes
