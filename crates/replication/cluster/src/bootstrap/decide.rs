@@ -246,9 +246,13 @@ fn join_bootstrapped(
     let (node, cluster) = (own.node, record.cluster_id);
     match record.member(node) {
         None => {
-            let members = record.members.iter();
-            let members = members.map(|member| member.address.clone());
-            let addresses: BTreeSet<_> = members.chain([address.to_owned()]).collect();
+            // A stored address can be out of date, and a node that started alone has none.
+            let members = record.members.iter().map(|member| member.address.as_str());
+            let seeds = responses(replies).filter_map(|(address, seed)| {
+                (seed.record.as_ref()?.cluster_id == cluster).then_some(address)
+            });
+            let addresses = members.chain(seeds).filter(|it| !it.is_empty());
+            let addresses = BTreeSet::from_iter(addresses.map(str::to_owned));
             Ok(BootstrapStep::Apply {
                 addresses: addresses.into_iter().collect(),
                 reason: format!(

@@ -155,6 +155,20 @@ fn an_empty_node_requests_to_join_an_existing_cluster() {
     }
 }
 
+#[test]
+fn a_join_request_reaches_a_seed_whose_address_is_not_stored() {
+    for unknown in 0..3 {
+        let mut grown = record(&[1, 2, 3], Stage::Started);
+        grown.members[unknown].address.clear();
+        let round = replies([1, 2, 3].map(|node| Ok(with_record(node, grown.clone()))));
+        let step = decide(&empty(4, 3), &round, NEW).unwrap();
+        let BootstrapStep::Apply { addresses, .. } = step else {
+            panic!("{step:?}");
+        };
+        assert_eq!(addresses, ["a:9326", "b:9326", "c:9326"]);
+    }
+}
+
 /// When seeds return different versions of the cluster record, the node must use the newest one. An
 /// older version may still show the node as newly admitted, and the node would then wrongly
 /// conclude that it is allowed to copy the record.
