@@ -37,8 +37,8 @@ pub enum BootstrapError {
 
     #[error(
         "the member at {0} runs an earlier release, and its cluster is too old to be upgraded one \
-         node at a time; stop all nodes and then start them with this version, or first upgrade \
-         the cluster to 0.4.0 and run `squorum upgrade finish`"
+         node at a time; stop all nodes and then start them with this version, or start this \
+         node with 0.4.0, upgrade any older nodes to 0.4.0, and run `squorum upgrade finish` first"
     )]
     OlderCluster(String),
 

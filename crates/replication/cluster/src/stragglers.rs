@@ -16,7 +16,7 @@ pub enum Straggler {
     Older { node: NodeId, known: u32 },
     #[error(
         "node {0} is unreachable, so its version is unknown; start it with the new \
-         version, or remove it with `squorum node remove {0}`"
+         version; if it is lost, run `squorum node replace {0}` or remove it"
     )]
     Unreachable(NodeId),
 }

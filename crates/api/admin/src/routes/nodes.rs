@@ -162,6 +162,9 @@ fn joining(status: &ClusterStatus, text: &str) -> Result<NodeId, String> {
     }
     parse_node_id(text).or_else(|_| match *ids {
         [id] => parse_node_id(id),
+        [] if status.nodes.iter().any(|it| is_named(&it.name)) => Err(format!(
+            "node {text} is already a member, and no node of that name is waiting to join"
+        )),
         [] => Err(format!(
             "no node named {text} is waiting to join; `squorum status` shows the waiting nodes"
         )),

@@ -146,7 +146,7 @@ fn unavailability_reason(
 #[cfg(test)]
 mod tests {
     use squorum_meta::{ClusterId, MemberState};
-    use squorum_types::{GroupMembership, Timestamp};
+    use squorum_types::GroupMembership;
 
     use super::*;
     use crate::testing::{membership_of, placed};
@@ -186,32 +186,11 @@ mod tests {
             membership: GroupMembership::default(),
         };
         MemberReply::Report(Box::new(NodeReport {
-            name: String::new(),
-            zone: String::new(),
-            node: NodeId(node),
-            address: None,
-            version: String::new(),
-            wall_clock: Timestamp(0),
             groups: vec![group(0), group(1)],
-            disk: None,
-            has_started: true,
             feature_level: 2,
             stored_feature_level: 2,
             reachable_members: reachable.into_iter().collect(),
-            members_to_watch: Vec::new(),
-            fitness: None,
-            usable_bytes: None,
-            state_failure: None,
-            rejected: Vec::new(),
-            master_keys: Vec::new(),
-            uses_peer_tls: false,
-            file_system: None,
-            encryption: Default::default(),
-            load: Vec::new(),
-            space: None,
-            shard_sizes: Vec::new(),
-            push: None,
-            scrub: None,
+            ..crate::testing::report_of(node)
         }))
     }
 

@@ -10,7 +10,7 @@ use super::build::{
     voting_members,
 };
 use super::history_conflict::history_conflict;
-use super::names::{counted, short_list};
+use super::names::{counted, is_valid_argument, short_list};
 use super::placement::{held_shards, shards_in};
 use super::upgrade::{UPGRADE_REMAINING_NODES, upgrade};
 use super::{
@@ -157,7 +157,10 @@ fn waiting(input: &StatusInput<'_>, candidate: &JoiningNode) -> Finding {
         ),
         None => "The node's data directory was empty when it started.".to_owned(),
     };
-    let what = format!("node {node} at {} is waiting to join", candidate.address);
+    let name = Some(&candidate.name).filter(|name| is_valid_argument(name) && !name.is_empty());
+    let name = name.map(|name| format!(" ({name})")).unwrap_or_default();
+    let address = &candidate.address;
+    let what = format!("node {node}{name} at {address} is waiting to join");
     Finding::new(FindingKind::NodeWaitingToJoin, what, why, next_step)
 }
 
@@ -223,7 +226,7 @@ fn leaderless(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) -> Option<F
         )
     } else {
         (
-            "A leader cannot be elected without a majority of the members.",
+            "A leader cannot be elected without a majority of the group's voters.",
             RESTORE_MAJORITY,
         )
     };

@@ -52,7 +52,7 @@ impl NodeNames {
 
 /// Returns `true` if `name` can be used on a command line without quoting, and cannot be mistaken
 /// for a flag or a node ID.
-fn is_valid_argument(name: &str) -> bool {
+pub(super) fn is_valid_argument(name: &str) -> bool {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
     let looks_like_id = name.len() == 16 && name.chars().all(|c| c.is_ascii_hexdigit());
     name.chars().all(is_plain) && !name.starts_with('-') && !looks_like_id

@@ -7,11 +7,11 @@ use std::time::Duration;
 use serde_json::json;
 use squorum_meta::{ClusterId, ClusterMembership, MemberState};
 use squorum_proto::push::{DropReport, JobReport, PushReport};
-use squorum_types::{GroupId, GroupMembership, NodeId, Timestamp};
+use squorum_types::{GroupId, GroupMembership, NodeId};
 
 use super::*;
 use crate::report::NodeReport;
-use crate::testing::membership_of;
+use crate::testing::{membership_of, report_of};
 use crate::view::ClockOffset;
 use crate::{
     ClusterRecord, DigestAt, DiskSpace, GroupReport, JoiningNode, ObservedMember, RejectedPeer,
@@ -144,35 +144,16 @@ pub(super) fn report(node: u64) -> NodeReport {
         },
     };
     NodeReport {
-        name: String::new(),
-        zone: String::new(),
-        node: NodeId(node),
-        address: None,
         version: env!("CARGO_PKG_VERSION").to_owned(),
-        wall_clock: Timestamp(0),
         groups: vec![group(0, 1, 7), group(1, 2, 2000 + node)],
         disk: Some(DiskSpace {
             free_bytes: 50 * GIB,
             total_bytes: 100 * GIB,
         }),
-        has_started: true,
         feature_level: 2,
         stored_feature_level: 2,
         reachable_members: [NodeId(node)].into(),
-        members_to_watch: Vec::new(),
-        fitness: None,
-        usable_bytes: None,
-        state_failure: None,
-        rejected: Vec::new(),
-        master_keys: Vec::new(),
-        uses_peer_tls: false,
-        file_system: None,
-        encryption: Default::default(),
-        load: Vec::new(),
-        space: None,
-        shard_sizes: Vec::new(),
-        push: None,
-        scrub: None,
+        ..report_of(node)
     }
 }
 
@@ -265,6 +246,17 @@ fn one_unreachable_node_of_three_is_a_warning() {
     assert_eq!(finding.severity, Severity::Warning);
     assert!(finding.what.contains("0000000000000003 at moved:1"));
     assert!(finding.why.contains("12 s") && finding.why.contains("cannot tolerate another"));
+}
+
+#[test]
+fn the_advice_for_an_unreachable_node_depends_on_its_version_and_its_state() {
+    let mut scenario = Scenario::new();
+    scenario.make_unreachable(3);
+    scenario.change(3, |report| report.feature_level = 1);
+    let advice = |scenario: &Scenario| scenario.status().findings.remove(0).next_step;
+    assert!(advice(&scenario).contains("too old for this cluster"));
+    scenario.membership.members[2].state = MemberState::Joining;
+    assert!(advice(&scenario).contains("squorum node remove 0000000000000003"));
 }
 
 #[test]
@@ -479,7 +471,7 @@ fn a_joining_node_must_support_the_feature_level() {
 fn a_joining_node_is_suggested_as_a_replacement() {
     let mut scenario = Scenario::new();
     let candidate = |address: &str| JoiningNode {
-        name: String::new(),
+        name: "node9".to_owned(),
         node: NodeId(9),
         address: address.to_owned(),
         replaces: None,
@@ -492,6 +484,7 @@ fn a_joining_node_is_suggested_as_a_replacement() {
     scenario.waiting = vec![candidate("elsewhere:9326")];
     let finding = scenario.finding(ClusterHealth::Healthy);
     assert!(!finding.next_step.contains("replace"), "{finding:?}");
+    assert!(finding.what.contains("0009 (node9) at elsewhere:9326"));
     scenario.make_unreachable(3);
     let findings = scenario.status().findings;
     assert_eq!(findings.len(), 2);

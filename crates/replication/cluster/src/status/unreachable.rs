@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use squorum_meta::MemberState;
 use squorum_types::{GroupId, NodeId};
 
 use super::build::{StatusInput, address, has_majority, quorums, zone};
@@ -41,10 +42,23 @@ fn single(input: &StatusInput<'_>, member: &ObservedMember) -> Finding {
         Some(silence) => format!("for {} s", silence.as_secs()),
         None => "since this node started".to_owned(),
     };
+    let state = input.membership.member(member.node).map(|it| it.state);
     let next_step = if !has_majority(input) {
         RESTORE_MAJORITY.to_owned()
     } else if is_needed_by_a_shard(input, member.node) {
         START_WITH_DATA.to_owned()
+    } else if matches!(state, Some(MemberState::Admitted | MemberState::Joining)) {
+        format!(
+            "Start node {node} or restore network connectivity to it, and it will continue to \
+             join. If it is lost, run `squorum node remove {node}`."
+        )
+    } else if (member.report.as_ref())
+        .is_some_and(|it| it.feature_level < input.feature_levels.meta)
+    {
+        format!(
+            "Node {node} last ran a version that is too old for this cluster. Start it with the \
+             version of the other members and its existing data directory."
+        )
     } else {
         format!(
             "Start node {node} or restore network connectivity to it, and it will catch \

@@ -33,7 +33,8 @@ pub(super) fn upgrade(input: &StatusInput<'_>) -> Option<Finding> {
             "the upgrade is ready to be finished",
             format!(
                 "All nodes support feature level {known}, but the cluster still uses \
-                 level {meta}. New features are disabled, and you can still roll back."
+                 level {meta}. New features are disabled, and you can still roll back to a \
+                 version that supports level {meta}."
             ),
             "Run `squorum upgrade finish` to finish the upgrade now. Otherwise, it will \
              finish automatically once the cluster has been healthy for one hour.",

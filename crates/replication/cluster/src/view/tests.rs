@@ -1,8 +1,7 @@
 use squorum_meta::{GroupPlacement, MemberState};
-use squorum_types::Timestamp;
 
 use super::*;
-use crate::testing::{membership_of, placed};
+use crate::testing::{membership_of, placed, report_of};
 
 const LIVENESS_TIMEOUT: Duration = squorum_types::TimeLimits::DEFAULT.liveness();
 
@@ -13,32 +12,10 @@ const OFFSET: ClockOffset = ClockOffset {
 
 fn report(node: u64) -> NodeReport {
     NodeReport {
-        name: String::new(),
-        zone: String::new(),
-        node: NodeId(node),
-        address: None,
         version: "1".to_owned(),
-        wall_clock: Timestamp(0),
-        groups: Vec::new(),
-        disk: None,
-        has_started: true,
         feature_level: 2,
         stored_feature_level: 2,
-        reachable_members: BTreeSet::new(),
-        members_to_watch: Vec::new(),
-        fitness: None,
-        usable_bytes: None,
-        state_failure: None,
-        rejected: Vec::new(),
-        master_keys: Vec::new(),
-        uses_peer_tls: false,
-        file_system: None,
-        encryption: Default::default(),
-        load: Vec::new(),
-        space: None,
-        shard_sizes: Vec::new(),
-        push: None,
-        scrub: None,
+        ..report_of(node)
     }
 }
 
