@@ -10,6 +10,7 @@ use squorum_client::RequestError;
 use squorum_client::connection::ConnectionArguments;
 use squorum_client::output::{OutputArguments, print_result};
 use squorum_client::transport::TIMEOUT;
+use squorum_types::FEATURE_LEVEL;
 
 use crate::status;
 
@@ -51,9 +52,11 @@ fn finish(arguments: &UpgradeArguments) -> Result<String, RequestError> {
     let deadline = Instant::now() + SHARD_TIMEOUT;
     while Instant::now() < deadline {
         if status::fetch(admin).is_ok_and(|status| status.feature_level >= Some(feature_level)) {
-            let text = || {
-                format!("The upgrade is complete. The cluster uses feature level {feature_level}.")
+            let outcome = match feature_level < FEATURE_LEVEL {
+                true => "The nodes still run an older version than this command.",
+                false => "The upgrade is complete.",
             };
+            let text = || format!("{outcome} The cluster uses feature level {feature_level}.");
             return (arguments.format.output)
                 .choose(&json!({"feature_level": feature_level}), text);
         }

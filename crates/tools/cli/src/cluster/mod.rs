@@ -127,11 +127,13 @@ pub(crate) fn run(arguments: &ClusterArguments) -> ExitCode {
     })
 }
 
-/// Parses the state of rebalancing. Version 0.4.0 reports a null factor if every member stores every
-/// shard.
-fn parse(mut document: Value) -> Result<RebalanceStatus, RequestError> {
-    if document.get("replication_factor") == Some(&Value::Null) {
-        document["replication_factor"] = document["nodes"].as_array().map(Vec::len).into();
+/// Parses the state of rebalancing. Version 0.4.0 reports a null factor if it has none.
+fn parse(document: Value) -> Result<RebalanceStatus, RequestError> {
+    if document["replication_factor"].is_null() {
+        return Err(RequestError::other(
+            "the cluster has no replication factor, so every node stores every shard and nothing \
+             is rebalanced; upgrade it, or run `squorum cluster set --replication-factor 3`",
+        ));
     }
     serde_json::from_value(document).map_err(RequestError::other)
 }
@@ -150,9 +152,11 @@ impl ClusterArguments {
             };
             return self.show(&self.fetch(&path)?, format);
         }
-        let before = self.fetch("/rebalance")?;
-        let members = before.nodes.len() as u32;
-        let copies = before.replication_factor.min(members);
+        let admin = self.connection.admin()?;
+        let before: Value = admin.get("/rebalance", TIMEOUT)?;
+        let members = before["nodes"].as_array().map_or(0, Vec::len) as u32;
+        let factor = before["replication_factor"].as_u64();
+        let copies = factor.map_or(members, |factor| members.min(factor as u32));
         if replication_factor < copies {
             let loss = format!(
                 "reduce the copies of each message from {copies} to {replication_factor}, so that a \
@@ -163,7 +167,6 @@ impl ClusterArguments {
                 .ask(&self.connection, "yes", || Ok(Some(loss)))?;
         }
         let change = ClusterChange { replication_factor };
-        let admin = self.connection.admin()?;
         let status = parse(admin.post("/cluster", &change, TIMEOUT)?)?;
         if members < replication_factor {
             complain(format!(

@@ -27,7 +27,8 @@ pub(super) fn summary(status: &ClusterStatus) -> String {
     ];
     let counts = counts.iter().filter(|(count, _)| *count > 0);
     let states = Vec::from_iter(counts.map(|(count, state)| format!("{count} {state}")));
-    let members = status.nodes.len();
+    let is_joining = |node: &&NodeStatus| node.membership == MembershipStatus::Joining;
+    let members = status.nodes.iter().filter(|it| !is_joining(it)).count();
     if states.is_empty() && members <= 3 && placement.replication_factor == 3 {
         return String::new();
     }
@@ -191,7 +192,8 @@ mod tests {
         placement.replication_factor = 5;
         status.nodes.truncate(5);
         assert!(summary(&status).contains("all fully replicated"));
-        status.nodes.truncate(3);
+        status.nodes.truncate(4);
+        status.nodes[3].membership = MembershipStatus::Joining;
         assert!(summary(&status).contains("each has only 3 replicas"));
     }
 

@@ -146,7 +146,11 @@ impl AdminClient {
     pub fn parse<T: DeserializeOwned>(&self, response: &NodeResponse) -> Result<T, RequestError> {
         let body = self.successful(response.clone())?;
         serde_json::from_slice(&body).map_err(|error| {
-            RequestError::InvalidResponse(self.address().clone(), error.to_string())
+            let reason = match error.is_data() {
+                true => format!("{error}; use the `squorum` command of the node's version"),
+                false => error.to_string(),
+            };
+            RequestError::InvalidResponse(self.address().clone(), reason)
         })
     }
 
