@@ -13,6 +13,16 @@ use crate::run::{Run, same};
 const IDLE_MS: u64 = 13 * 3_600_000;
 const DRAINING_SESSION: u64 = 1 << 50;
 
+/// Applies an empty entry with a timestamp far in the future, so that the existing sessions expire.
+fn idle(run: &mut Run) -> Result<(), String> {
+    let entry = proto::Entry {
+        now_ms: run.clock_ms() + IDLE_MS,
+        first_stamp: true,
+        ..Default::default()
+    };
+    run.apply(&entry, false).map(drop)
+}
+
 struct Drainer<'a> {
     run: &'a mut Run,
     session: u64,
@@ -23,21 +33,8 @@ struct Drainer<'a> {
 /// Receives and deletes all messages. Checks that no message was lost and that the store contains
 /// only the expected permanent rows.
 pub(crate) fn drain(run: &mut Run, ticks_to_sweep: usize) -> Result<(), String> {
-    // Apply an empty entry with a timestamp far in the future, so that the existing sessions
-    // expire. Otherwise the shard might be at its session limit, and we could not open our own
-    // session.
-    let now_ms = run.clock_ms() + IDLE_MS;
-    run.apply(
-        &proto::Entry {
-            now_ms,
-            first_stamp: true,
-            wall_ahead_ms: 0,
-            batches: Vec::new(),
-            clock_restore: 0,
-            move_bytes_max: None,
-        },
-        false,
-    )?;
+    // The shard might be at its session limit, in which case we could not open our own session.
+    idle(run)?;
     let mut drainer = Drainer {
         run,
         session: DRAINING_SESSION,
@@ -151,18 +148,7 @@ impl Drainer<'_> {
     /// Waits for records to expire and for garbage collection to finish, then checks the number of
     /// remaining rows.
     fn sweep(&mut self) -> Result<(), String> {
-        let now_ms = self.run.clock_ms() + IDLE_MS;
-        self.run.apply(
-            &proto::Entry {
-                now_ms,
-                first_stamp: true,
-                wall_ahead_ms: 0,
-                batches: Vec::new(),
-                clock_restore: 0,
-                move_bytes_max: None,
-            },
-            false,
-        )?;
+        idle(self.run)?;
         (self.session, self.number) = (DRAINING_SESSION + 1, 0);
         self.command(Operation::OpenSession(proto::OpenSession {}))?;
         let partitions = self.run.history.partitions();
