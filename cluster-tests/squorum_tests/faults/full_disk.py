@@ -2,14 +2,12 @@
 
 import threading
 import time
-from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 
 from botocore.exceptions import BotoCoreError, ClientError
 
 from squorum_tests.sqs import client
-from squorum_tests.sqs.bulk import body_of
+from squorum_tests.sqs.bulk import body_of, in_parallel
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.waiting import wait_for
 
@@ -46,33 +44,15 @@ def refusal_of(queue: Queue, body: str) -> str | None:
 
 
 def fill(endpoints: list[str], queue: Queue, tag: str) -> Filled:
-    """Sends as fast as it goes until every producer is refused for a while."""
-    last_taken = [time.monotonic()]
-
-    def is_over() -> bool:
-        return time.monotonic() - last_taken[0] > REFUSED_SECONDS
-
-    def taken() -> None:
-        last_taken[0] = time.monotonic()
-
-    return produce(endpoints, queue, tag, is_over, taken)
-
-
-def produce(
-    endpoints: list[str],
-    queue: Queue,
-    tag: str,
-    is_over: Callable[[], bool],
-    taken: Callable[[], None] = lambda: None,
-) -> Filled:
-    """Many producers, until it is over. Every message has a name of its own."""
-    filled, lock = Filled(), threading.Lock()
+    """Sends as fast as it goes until every producer is refused for a while. Every message has a name
+    of its own."""
+    filled, lock, last_taken = Filled(), threading.Lock(), [time.monotonic()]
     deadline = time.monotonic() + FILL_DEADLINE_SECONDS
 
     def work(producer: int) -> None:
         mine = Queue(client.impatient_sqs(endpoints[producer % len(endpoints)]), queue.url)
         number = 0
-        while not is_over():
+        while time.monotonic() - last_taken[0] <= REFUSED_SECONDS:
             assert time.monotonic() < deadline, "the disk does not fill"
             name = f"{tag}-{producer}-{number}"
             number += 1
@@ -86,15 +66,13 @@ def produce(
             with lock:
                 if reason is None:
                     filled.taken.add(name)
-                    taken()
+                    last_taken[0] = time.monotonic()
                 else:
                     filled.refusals.append(reason)
             if reason is not None:
                 time.sleep(PAUSE_SECONDS)
 
-    with ThreadPoolExecutor(PRODUCERS) as pool:
-        for done in [pool.submit(work, producer) for producer in range(PRODUCERS)]:
-            done.result()
+    in_parallel(work, PRODUCERS)
     return filled
 
 

@@ -7,12 +7,10 @@ import pytest
 from squorum_tests import needs
 from squorum_tests.faults.ext4_image import Ext4Image
 from squorum_tests.faults.small_disk import fill_and_drain
-from squorum_tests.size import size
 from squorum_tests.sqs import client
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import create_queue
 from squorum_tests.variants import long_variant
 
-ROUNDS = size(1, 20)
 SMALL_BYTES, LARGE_BYTES = 160 << 20, 8 << 30
 
 pytestmark = [pytest.mark.timeout(1800), needs.EXT4]
@@ -32,12 +30,6 @@ def disks(tmp_path, sizes):
 def test_full_disks_refuse_sends_and_nothing_else(disks, make_cluster, figures):
     cluster = make_cluster(data_dirs=[disk.mount_point / "data" for disk in disks])
     cluster.start()
-    sqs = client.impatient_sqs(cluster.endpoints[1])
-    queue = Queue(sqs, sqs.create_queue(QueueName="archive")["QueueUrl"])
-    rounds = [fill_and_drain(cluster.endpoints, queue, f"round-{n}") for n in range(ROUNDS)]
-    figures.note(
-        rounds=len(rounds),
-        messages=sum(one.taken for one in rounds),
-        seconds_until_taken=max(one.seconds_until_taken for one in rounds),
-    )
+    queue = create_queue(client.impatient_sqs(cluster.endpoints[1]), "archive")
+    fill_and_drain(cluster.endpoints, queue, figures)
     assert all(node.is_running() for node in cluster.nodes)

@@ -7,14 +7,12 @@ from squorum_tests.faults.ext4_image import Ext4Image
 from squorum_tests.faults.full_disk import BODY_BYTES, fill, refusal_of, seconds_until_taken
 from squorum_tests.faults.small_disk import TAKEN_AGAIN_SECONDS_MAX, fill_and_drain
 from squorum_tests.nodes.node import Node
-from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import body_of, drain, tag_of
 from squorum_tests.sqs.queue import Queue, code_of, create_queue
 from squorum_tests.sqs.topic import RAW, Topic, sns_at
 from squorum_tests.waiting import wait_for
 
-ROUNDS = size(1, 20)
 DISK_BYTES = 192 << 20
 
 pytestmark = [pytest.mark.timeout(1200), needs.EXT4]
@@ -35,13 +33,7 @@ def make(node: Node, name: str) -> Queue:
 
 
 def test_a_full_disk_refuses_sends_and_nothing_else(node_on_disk, figures):
-    queue, endpoints = make(node_on_disk, "archive"), [node_on_disk.endpoint]
-    rounds = [fill_and_drain(endpoints, queue, f"round-{n}") for n in range(ROUNDS)]
-    figures.note(
-        rounds=len(rounds),
-        messages=sum(one.taken for one in rounds),
-        seconds_until_taken=max(one.seconds_until_taken for one in rounds),
-    )
+    fill_and_drain([node_on_disk.endpoint], make(node_on_disk, "archive"), figures)
     assert node_on_disk.metric("squorum_disk_refusals") > 0
     assert node_on_disk.metric("squorum_disk_free_bytes") > 0
 
