@@ -3,14 +3,12 @@
 import contextlib
 import itertools
 import math
-import threading
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator
-from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass
-
-from botocore.exceptions import BotoCoreError, ClientError
+from functools import partial
+from typing import Self
 
 from squorum_tests.backup.contents import connect, new_queue
 from squorum_tests.nodes.node import Node
@@ -19,6 +17,7 @@ from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.topic import RAW, Topic
 from squorum_tests.waiting import wait_for
+from squorum_tests.workloads.traffic import Traffic
 
 STAGES = ("stage-0", "stage-1", "stage-2")
 COPIES = ("copy-0", "copy-1", "copy-2")
@@ -39,10 +38,11 @@ class Call:
     acknowledged: float = math.inf
 
 
-class Load:
+class Load(Traffic):
     """Runs while the block lasts. Every body is unique, and is a kind followed by numbers."""
 
     def __init__(self, node: Node):
+        super().__init__([node.endpoint])
         self.sends: dict[str, Call] = {}
         self.deletes: dict[str, Call] = {}
         self._create(node)
@@ -54,9 +54,6 @@ class Load:
         self._numbers, self._next_entry = itertools.count(), 0
         self._rounds: Counter[str] = Counter()
         self._steps = (self._pass_job, self._send_entries, self._publish, self._poison)
-        self._stopped = threading.Event()
-        self._pool = ThreadPoolExecutor(len(self._steps))
-        self._clients: list[Future] = []
 
     def _create(self, node: Node) -> None:
         queues = {it: new_queue(node, it, VisibilityTimeout=VISIBILITY_SECONDS) for it in QUEUES}
@@ -80,15 +77,10 @@ class Load:
             MaxNumberOfMessagesPerSecond=MOVES_PER_SECOND,
         )
 
-    def __enter__(self) -> "Load":
-        self._clients = [self._pool.submit(self._repeat, step) for step in self._steps]
+    def __enter__(self) -> Self:
+        for step in self._steps:
+            self.repeat(partial(self._run_round, step))
         return self
-
-    def __exit__(self, *_failure: object) -> None:
-        self._stopped.set()
-        self._pool.shutdown()
-        for finished in self._clients:
-            finished.result()
 
     def wait_for_rounds(self, count: int) -> None:
         """Waits until every client has completed this many more rounds."""
@@ -98,11 +90,10 @@ class Load:
             seconds=PROGRESS_SECONDS_MAX,
         )
 
-    def _repeat(self, step: Callable[[], None]) -> None:
-        while not self._stopped.wait(PAUSE_SECONDS):
-            with contextlib.suppress(BotoCoreError, ClientError):
-                step()
-                self._rounds[step.__name__] += 1
+    def _run_round(self, step: Callable[[], None]) -> None:
+        if not self._over.wait(PAUSE_SECONDS):
+            step()
+            self._rounds[step.__name__] += 1
 
     def _pass_job(self) -> None:
         """Sends a job to the next queue, with one more hop, and only then deletes it."""

@@ -11,16 +11,15 @@ import threading
 import time
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
-
-from botocore.exceptions import BotoCoreError, ClientError
+from functools import partial
 
 from squorum_tests.nodes.node import Node
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import handles
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.schedule import at, definition
+from squorum_tests.workloads.traffic import Traffic
 
 CONNECTIONS = 128
 ATTEMPT_SECONDS_MAX = 10.0
@@ -130,24 +129,15 @@ class Receipt:
     received_at: float
 
 
-class Arrivals:
+class Arrivals(Traffic):
     """Consumes a queue through every node during a `with` block, and records receipts by body."""
 
     def __init__(self, nodes: Sequence[Node], queue: Queue, consumers_per_node: int = 1) -> None:
+        super().__init__([it.endpoint for it in nodes])
         self.receipts: dict[str, list[Receipt]] = defaultdict(list)
-        self._lock, self._is_over = threading.Lock(), threading.Event()
-        clients = [client.impatient_sqs(it.endpoint) for it in [*nodes] * consumers_per_node]
-        self._pool = ThreadPoolExecutor(len(clients))
-        self._consumers = [self._pool.submit(self._consume, Queue(it, queue.url)) for it in clients]
-
-    def __enter__(self) -> "Arrivals":
-        return self
-
-    def __exit__(self, *_details: object) -> None:
-        self._is_over.set()
-        self._pool.shutdown()
-        for consumer in self._consumers:
-            consumer.result()
+        self._lock = threading.Lock()
+        for endpoint in self.endpoints * consumers_per_node:
+            self.repeat(partial(self._consume, Queue(client.impatient_sqs(endpoint), queue.url)))
 
     def wait_for(self, bodies: Iterable[str], deadline: float) -> None:
         """Returns when all of the bodies have arrived, or at the deadline, which is a Unix time."""
@@ -178,14 +168,10 @@ class Arrivals:
         return sorted(first.get(body, float("inf")) - seconds for body, seconds in due.items())
 
     def _consume(self, queue: Queue) -> None:
-        while not self._is_over.is_set():
-            try:
-                messages = queue.receive(wait=1, VisibilityTimeout=VISIBILITY_SECONDS)
-                self._record(messages, time.time())
-                if messages:
-                    queue.sqs.delete_message_batch(QueueUrl=queue.url, Entries=handles(messages))
-            except (BotoCoreError, ClientError):
-                time.sleep(RETRY_SECONDS)
+        messages = queue.receive(wait=1, VisibilityTimeout=VISIBILITY_SECONDS)
+        self._record(messages, time.time())
+        if messages:
+            queue.sqs.delete_message_batch(QueueUrl=queue.url, Entries=handles(messages))
 
     def _record(self, messages: list[dict], now: float) -> None:
         with self._lock:

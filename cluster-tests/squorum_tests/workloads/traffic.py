@@ -4,6 +4,7 @@ import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
+from typing import Self
 
 from botocore.exceptions import BotoCoreError, ClientError
 
@@ -26,7 +27,7 @@ class Traffic:
         self._pool = ThreadPoolExecutor(THREADS_MAX)
         self._clients: list[Future[None]] = []
 
-    def __enter__(self) -> "Traffic":
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_failure: object) -> None:

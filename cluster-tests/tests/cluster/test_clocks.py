@@ -3,7 +3,6 @@ deduplication, measured by a clock that is none of theirs."""
 
 import contextlib
 import itertools
-import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -18,6 +17,7 @@ from squorum_tests.sqs.queue import Queue, create_queue
 from squorum_tests.sqs.topic import typed
 from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.promptness import assert_prompt, best_of_three
+from squorum_tests.workloads.traffic import Traffic
 
 pytestmark = pytest.mark.timeout(600)
 
@@ -165,21 +165,16 @@ def test_a_minute_with_a_wrong_clock(clocks, figures, ahead_seconds, steps, dead
 @contextlib.contextmanager
 def stepped(clock: WallClock, steps: tuple[float, ...]):
     """The clock steps again and again, to the true time and so much more."""
-    over = threading.Event()
+    ahead_seconds = itertools.cycle(steps)
 
     def step() -> None:
-        for ahead_seconds in itertools.cycle(steps):
-            clock.set(ahead_seconds)
-            if over.wait(SECONDS * 0.7):
-                return
+        clock.set(next(ahead_seconds))
+        time.sleep(SECONDS * 0.7)
 
-    thread = threading.Thread(target=step)
-    if steps:
-        thread.start()
-    yield
-    over.set()
-    if steps:
-        thread.join()
+    with Traffic([]) as traffic:
+        if steps:
+            traffic.repeat(step)
+        yield
 
 
 def queue_at(cluster, index: int, name: str, **attributes) -> Queue:

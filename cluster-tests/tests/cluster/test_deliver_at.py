@@ -4,9 +4,11 @@ their partitions die and while all nodes are down.
 A message is given by a receive at its time; only a node that dies takes the answer with it. Then nobody
 knows whether a consumer has it, and it comes again when its visibility timeout is over."""
 
-import threading
+import contextlib
 import time
+from collections.abc import Iterator
 from dataclasses import dataclass
+from functools import partial
 
 import pytest
 
@@ -14,9 +16,10 @@ from squorum_tests.nodes.leaders import wait_for_leader
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import WORKERS, in_parallel
-from squorum_tests.sqs.queue import Queue, queue_on
+from squorum_tests.sqs.queue import Queue, create_queue
 from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.scenarios import one_name
+from squorum_tests.workloads.traffic import Traffic
 
 MESSAGES = size(200, 2_000)
 KILLS = size(2, 10)
@@ -56,44 +59,26 @@ class Arrival:
         return self.came_at - given_again
 
 
-class Arrivals:
-    """Who polls from several clients, and how each body came."""
+@contextlib.contextmanager
+def polling(endpoint: str, name: str) -> Iterator[dict[str, list[Arrival]]]:
+    """Polls from several clients, and records how each body came."""
+    arrivals: dict[str, list[Arrival]] = {}
 
-    def __init__(self, endpoint: str, name: str):
-        self.of_body: dict[str, list[Arrival]] = {}
-        self._lock = threading.Lock()
-        self._stop = threading.Event()
-        self._threads = [
-            threading.Thread(target=self._poll, args=(endpoint, name), daemon=True)
-            for _ in range(CONSUMERS)
-        ]
+    def poll(queue: Queue) -> None:
+        messages = patiently(lambda: queue.receive(wait=1, AttributeNames=["All"]))
+        now = time.time()
+        for message in messages:
+            attributes = message["Attributes"]
+            given_at = int(attributes["ApproximateFirstReceiveTimestamp"]) / 1000
+            arrival = Arrival(given_at, now, int(attributes["ApproximateReceiveCount"]))
+            arrivals.setdefault(message["Body"], []).append(arrival)
+            patiently(partial(queue.delete, message))
 
-    def __enter__(self):
-        for thread in self._threads:
-            thread.start()
-        return self
-
-    def __exit__(self, *_):
-        self._stop.set()
-        for thread in self._threads:
-            thread.join()
-
-    def _poll(self, endpoint: str, name: str) -> None:
-        sqs = client.sqs_of_users(endpoint)
-        queue = Queue(sqs, sqs.get_queue_url(QueueName=name)["QueueUrl"])
-        while not self._stop.is_set():
-            messages = patiently(lambda: queue.receive(wait=1, AttributeNames=["All"]))
-            now = time.time()
-            for message in messages:
-                self._note(message, now)
-                patiently(lambda: queue.delete(message))  # noqa: B023
-
-    def _note(self, message: dict, now: float) -> None:
-        attributes = message["Attributes"]
-        given_at = int(attributes["ApproximateFirstReceiveTimestamp"]) / 1000
-        arrival = Arrival(given_at, now, int(attributes["ApproximateReceiveCount"]))
-        with self._lock:
-            self.of_body.setdefault(message["Body"], []).append(arrival)
+    with Traffic([]) as traffic:
+        for _ in range(CONSUMERS):
+            sqs = client.sqs_of_users(endpoint)
+            traffic.repeat(partial(poll, Queue(sqs, sqs.get_queue_url(QueueName=name)["QueueUrl"])))
+        yield arrivals
 
 
 def patiently(call):
@@ -150,19 +135,19 @@ def break_leaders(cluster, name: str) -> Troubles:
 def test_messages_come_at_their_time_while_leaders_die(cluster, figures):
     name = "scheduled"
     cluster.wait_until_well()
-    queue = queue_on(cluster.nodes[0], name, VisibilityTimeout=str(VISIBILITY_TIMEOUT_SECONDS))
-    queue.sqs = client.sqs_of_users(cluster.endpoints[0])
+    sqs = client.sqs_of_users(cluster.endpoints[0])
+    queue = create_queue(sqs, name, VisibilityTimeout=VISIBILITY_TIMEOUT_SECONDS)
     due = send_all(cluster.endpoints[0], queue.url, time.time() + LEAD_SECONDS)
     assert queue.counters() == (0, 0, MESSAGES)
-    with one_name(cluster) as endpoint, Arrivals(endpoint, name) as arrivals:
+    with one_name(cluster) as endpoint, polling(endpoint, name) as arrivals:
         # Some are due in every trouble, however quickly it is over.
         time.sleep(max(0.0, min(due.values()) - time.time()))
         troubles = break_leaders(cluster, name)
         last = max(due.values()) + VISIBILITY_TIMEOUT_SECONDS + OUTAGE_SECONDS_MAX
-        wait_for(lambda: len(arrivals.of_body) >= MESSAGES, seconds=last - time.time())
-    assert arrivals.of_body.keys() == due.keys()
-    assert all(len(came) == 1 for came in arrivals.of_body.values()), "a message came twice"
-    of_body = {body: came[0] for body, came in arrivals.of_body.items()}
+        wait_for(lambda: len(arrivals) >= MESSAGES, seconds=last - time.time())
+    assert arrivals.keys() == due.keys()
+    assert all(len(came) == 1 for came in arrivals.values()), "a message came twice"
+    of_body = {body: came[0] for body, came in arrivals.items()}
     lost = [arrival for arrival in of_body.values() if arrival.answers_lost]
     figures.note(messages=MESSAGES, kills=KILLS, answers_lost_with_a_node=len(lost))
     assert all(in_trouble(troubles, arrival.given_at) for arrival in lost)

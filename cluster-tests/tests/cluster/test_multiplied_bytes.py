@@ -8,7 +8,6 @@ import contextlib
 import itertools
 import json
 import shutil
-import threading
 import time
 
 import pytest
@@ -30,13 +29,13 @@ from squorum_tests.sqs.bulk import (
     tag_of,
     wait_until_empty,
 )
-from squorum_tests.sqs.client import impatient_sqs
-from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.queue import code_of
 from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.sqs.schedule import Group, at, scheduler_at
 from squorum_tests.sqs.topic import RAW, Topic, queue_at, sns_at
 from squorum_tests.variants import long_variant
 from squorum_tests.waiting import wait_for
+from squorum_tests.workloads.traffic import Traffic
 
 MIB = 1 << 20
 RUNS = size(1, 20)
@@ -187,9 +186,7 @@ def test_a_disk_that_a_release_overfilled_recovers(start_nodes, deleted_percent)
 def test_a_full_disk_of_messages_is_dead_lettered(start_nodes, count):
     nodes = start_nodes(count)
     source, dead = source_and_dead_letters(nodes[0])
-    filled = fill(
-        [node.endpoint for node in nodes], Queue(impatient_sqs(nodes[0].endpoint), source.url), "m"
-    )
+    filled = fill([node.endpoint for node in nodes], source, "m")
     look(nodes[0].endpoint, source)
     with (
         keeping_space_for_a_flush(nodes),
@@ -205,9 +202,7 @@ def test_a_full_disk_of_messages_is_dead_lettered(start_nodes, count):
 def test_a_full_disk_of_messages_is_redriven(start_nodes, count):
     nodes = start_nodes(count)
     source, dead = source_and_dead_letters(nodes[0])
-    filled = fill(
-        [node.endpoint for node in nodes], Queue(impatient_sqs(nodes[0].endpoint), dead.url), "m"
-    )
+    filled = fill([node.endpoint for node in nodes], dead, "m")
     with keeping_space_for_a_flush(nodes):
         dead.sqs.start_message_move_task(SourceArn=dead.arn, DestinationArn=source.arn)
         wait_until_empty(dead)
@@ -218,18 +213,15 @@ def test_a_full_disk_of_messages_is_redriven(start_nodes, count):
 @contextlib.contextmanager
 def keeping_space_for_a_flush(nodes):
     """Checks that no disk comes close to being completely full while the block runs."""
-    is_over, samples = threading.Event(), []
+    samples = []
 
     def sample():
-        while not is_over.wait(0.02):
-            samples.extend(shutil.disk_usage(node.data_dir).free for node in nodes)
+        time.sleep(0.02)
+        samples.extend(shutil.disk_usage(node.data_dir).free for node in nodes)
 
-    (sampler := threading.Thread(target=sample)).start()
-    try:
+    with Traffic([]) as traffic:
+        traffic.repeat(sample)
         yield
-    finally:
-        is_over.set()
-        sampler.join()
     print(f"lowest free space: {min(samples) // MIB} MiB")
     assert min(samples) > 16 * MIB
 
