@@ -89,3 +89,9 @@ class Stalls:
             now = time.monotonic()
             if now - wanted > STEP_SECONDS:
                 self._found.append((wanted, now))
+
+
+def cpu_ticks() -> tuple[int, int]:
+    """Returns the machine's idle and total CPU time. Waiting for the disk counts as idle."""
+    ticks = [int(it) for it in Path("/proc/stat").read_text().split()[1:9]]
+    return ticks[3] + ticks[4], sum(ticks)

@@ -7,10 +7,10 @@ import weakref
 from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode
 
+from squorum_tests.machines.machine import cpu_ticks
 from squorum_tests.nodes.node import Node
 from squorum_tests.programs.web_endpoint import Route
 from squorum_tests.sqs import client
@@ -24,7 +24,7 @@ from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.sqs.signatures import Request, Signer
 from squorum_tests.sqs.topic import Topic
 from squorum_tests.waiting import wait_for
-from squorum_tests.workloads.request_cost import wire
+from squorum_tests.workloads.request_cost import p99, wire
 
 HEALTH = b"GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n"
 BASELINE_SECONDS, LOADED_SECONDS = 2.0, 6.0
@@ -224,16 +224,6 @@ class Trial:
             latencies.append(time.monotonic() - started)
             time.sleep(pause)
         return latencies
-
-
-def cpu_ticks() -> tuple[int, int]:
-    """Returns the machine's idle and total CPU time."""
-    ticks = [int(it) for it in Path("/proc/stat").read_text().split()[1:9]]
-    return ticks[3] + ticks[4], sum(ticks)
-
-
-def p99(latencies: list[float]) -> float:
-    return sorted(latencies)[len(latencies) * 99 // 100]
 
 
 def delivery(

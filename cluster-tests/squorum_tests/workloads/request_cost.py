@@ -2,6 +2,7 @@
 
 import statistics
 import time
+from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
@@ -84,4 +85,8 @@ def p99_beside(node: Node, probe: bytes, port: int, data: bytes, seconds: float)
             latencies.append(time.monotonic() - started)
             time.sleep(0.005)
         repeating.result()
-    return sorted(latencies)[len(latencies) * 99 // 100]
+    return p99(latencies)
+
+
+def p99(values: Sequence[float]) -> float:
+    return sorted(values)[len(values) * 99 // 100]

@@ -2,18 +2,19 @@
 
 import contextlib
 import itertools
-import json
 import statistics
 import time
 import uuid
 from collections.abc import Iterable, Iterator
 
+from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.large_cluster import LargeCluster
 from squorum_tests.programs.function import Function
 from squorum_tests.sqs.mapping import Mapping, lambda_at
 from squorum_tests.sqs.placed import create_queue, through
 from squorum_tests.sqs.topic import Topic, sns_at
 from squorum_tests.waiting import wait_for
+from squorum_tests.workloads.dead_letters import policy
 from squorum_tests.workloads.probe import Attempt, SendProbe
 
 # The time that a cluster has to adapt to a fault.
@@ -69,8 +70,9 @@ class BackgroundWork:
         self._cluster, self._function = cluster, function
         self._arrivals = create_queue(cluster)
         arn = through(cluster, 0, self._arrivals).arn
-        policy = json.dumps({"deadLetterTargetArn": arn, "maxReceiveCount": 1})
-        self._source = create_queue(cluster, RedrivePolicy=policy, VisibilityTimeout=0)
+        self._source = create_queue(
+            cluster, RedrivePolicy=policy(self._arrivals, 1), VisibilityTimeout=0
+        )
         self._mapped = create_queue(cluster)
         Topic(sns_at(cluster.endpoints[0]), "events").subscribe(arn, RawMessageDelivery="true")
         mapped = through(cluster, 0, self._mapped)
@@ -100,7 +102,7 @@ def finding_codes(cluster: LargeCluster, node: int) -> set[str]:
     return {finding["code"] for finding in cluster.nodes[node].status()["findings"]}
 
 
-def terms(cluster: LargeCluster, node: int) -> dict[str, int]:
+def terms(cluster: Cluster, node: int) -> dict[str, int]:
     """Returns the term of each group, which rises with every change of its leader."""
     return {group["name"]: group["term"] for group in cluster.nodes[node].status()["groups"]}
 
@@ -109,3 +111,17 @@ def leader_counts(cluster: LargeCluster, node: int) -> list[int]:
     """Returns the number of groups that each member leads, as `node` sees it."""
     leaders = [group["leader"] for group in cluster.nodes[node].status()["groups"]]
     return [leaders.count(cluster.id_of(member)) for member in cluster.members]
+
+
+def wait_until_idle(cluster: Cluster, quiet_seconds: float, deadline_seconds: float) -> float:
+    """Waits until no node has written to its log for a while. Returns the seconds until the last
+    write."""
+    began = quiet_since = time.monotonic()
+    records = None
+    while time.monotonic() - quiet_since < quiet_seconds:
+        found = [node.metric("squorum_log_records") for node in cluster.nodes]
+        if found != records:
+            records, quiet_since = found, time.monotonic()
+        assert quiet_since - began < deadline_seconds, f"still writes: {records}"
+        time.sleep(0.5)
+    return quiet_since - began

@@ -7,13 +7,12 @@ measured is the queue, not who measures.
 
 import json
 import multiprocessing
-import threading
 import time
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
-from pathlib import Path
 
 from squorum_tests.nodes.node import Place
+from squorum_tests.sqs.bulk import in_parallel
 from squorum_tests.sqs.raw_http import RawConnection
 from squorum_tests.waiting import wait_for
 
@@ -85,7 +84,7 @@ class Hands:
 
     def _run(self, place: Place, threads: int) -> None:
         handled: list[Handled] = []
-        in_threads(threads, lambda _: self._consume(place, handled))
+        in_parallel(lambda _: self._consume(place, handled), threads)
         self._results.put(handled)
 
     def _consume(self, place: Place, handled: list[Handled]) -> None:
@@ -105,25 +104,6 @@ class Hands:
                     handle = message["ReceiptHandle"]
                     delete = {"QueueUrl": self._queue_url, "ReceiptHandle": handle}
                     assert connection.call("DeleteMessage", delete).status == 200
-
-
-def in_threads(count: int, work: Callable[[int], None]) -> None:
-    """Runs `work` in threads, and passes the first failure on."""
-    failures: list[BaseException] = []
-
-    def run(index: int) -> None:
-        try:
-            work(index)
-        except BaseException as failure:
-            failures.append(failure)
-
-    threads = [threading.Thread(target=run, args=(index,)) for index in range(count)]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
-    if failures:
-        raise failures[0]
 
 
 def payload(queue_url: str, tenant: str, with_group: bool) -> dict:
@@ -151,7 +131,7 @@ def flood(
                 assert answer.status == 200, answer
                 assert "Failed" not in answer.json, answer
 
-    in_threads(len(places), send)
+    in_parallel(send, len(places))
 
 
 class Senders:
@@ -177,7 +157,7 @@ class Senders:
                         message = payload(queue_url, tenants[index], with_group)
                         assert connection.call("SendMessage", message).status == 200
 
-            in_threads(len(tenants), send)
+            in_parallel(send, len(tenants))
 
         self._process = FORK.Process(target=run)
 
@@ -185,28 +165,3 @@ class Senders:
         self._process.start()
         self._process.join()
         assert self._process.exitcode == 0, "a sender failed"
-
-
-def p99(values: Sequence[float]) -> float:
-    return sorted(values)[int(len(values) * 0.99)]
-
-
-class Processors:
-    """How busy the machine's processors are between two looks, by anybody."""
-
-    def __init__(self):
-        self._before = self._ticks()
-
-    def share(self) -> float:
-        idle, total = (
-            after - before for before, after in zip(self._before, self._ticks(), strict=True)
-        )
-        return 1 - idle / total
-
-    @staticmethod
-    def _ticks() -> tuple[int, int]:
-        fields = [
-            int(field) for field in Path("/proc/stat").read_text().split("\n")[0].split()[1:9]
-        ]
-        # Idle, and waiting for the disk.
-        return fields[3] + fields[4], sum(fields)

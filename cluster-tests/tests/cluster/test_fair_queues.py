@@ -12,11 +12,13 @@ from statistics import median
 
 import pytest
 
+from squorum_tests.machines.machine import cpu_ticks
 from squorum_tests.reports.runs import TOO_BUSY
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.waiting import wait_for
-from squorum_tests.workloads.tenants import Handled, Hands, Processors, Senders, flood, p99
+from squorum_tests.workloads.request_cost import p99
+from squorum_tests.workloads.tenants import Handled, Hands, Senders, flood
 
 BACKLOG = size(6_000, 100_000)
 SECONDS = size(5, 60)
@@ -45,12 +47,13 @@ class Load:
         url = sqs.create_queue(QueueName=name)["QueueUrl"]
         flood(cluster.places, url, NOISY, backlog, with_group)
         senders = Senders(cluster.places, url, QUIET, RATE, SECONDS, with_group)
-        processors = Processors()
+        idle_before, ticks_before = cpu_ticks()
         with Hands(cluster.places, url, PROCESSES, THREADS, WORK_SECONDS, QUIET) as hands:
             began = time.monotonic()
             senders.run()
             elapsed = time.monotonic() - began
-            self.processors = processors.share()
+            idle, ticks = cpu_ticks()
+            self.processors = 1 - (idle - idle_before) / (ticks - ticks_before)
             if with_group:
                 # Quiet tenants go first, so what they sent last is handled long before the backlog.
                 hands.wait_for(SENT)

@@ -6,6 +6,7 @@ import pytest
 
 from squorum_tests.size import LONG, size
 from squorum_tests.sqs import client
+from squorum_tests.workloads.service import wait_until_idle
 
 QUEUES = size(200, 2000)
 # For so long nothing is written before a cluster counts as idle: shards hear of new queues in rounds,
@@ -17,19 +18,6 @@ CORE_SHARE_MAX = 0.05
 SHARDS = [8, 16, 64] if LONG else [8]
 
 
-def wait_until_idle(cluster) -> float:
-    """Until no node writes to its log; returns the seconds that took."""
-    began = quiet_since = time.monotonic()
-    records = None
-    while time.monotonic() - quiet_since < QUIET_SECONDS:
-        found = [node.metric("squorum_log_records") for node in cluster.nodes]
-        if found != records:
-            records, quiet_since = found, time.monotonic()
-        assert quiet_since - began < QUIET_DEADLINE_SECONDS, f"still writes: {records}"
-        time.sleep(0.5)
-    return quiet_since - began
-
-
 @pytest.mark.timeout(1800)
 @pytest.mark.parametrize("shards", SHARDS)
 def test_idle_cpu(make_cluster, shards, figures):
@@ -38,7 +26,8 @@ def test_idle_cpu(make_cluster, shards, figures):
     sqs = client.sqs_of_users(cluster.endpoints[0])
     for number in range(QUEUES):
         sqs.create_queue(QueueName=f"idle{number}")
-    figures.note(idle_after_seconds=round(wait_until_idle(cluster), 1))
+    idle_after_seconds = wait_until_idle(cluster, QUIET_SECONDS, QUIET_DEADLINE_SECONDS)
+    figures.note(idle_after_seconds=round(idle_after_seconds, 1))
     if not LONG:
         return
 

@@ -8,10 +8,10 @@ import subprocess
 import time
 
 from squorum_tests.nodes.node import Node, binary
-from squorum_tests.sqs import client
 from squorum_tests.sqs.topic import queue_at
 from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.probe import SendProbe
+from squorum_tests.workloads.service import terms
 
 QUEUE = "output"
 # Sends that have to follow a node's death, through another one.
@@ -92,16 +92,12 @@ def test_at_debug_leaders_stay_and_people_can_read(make_cluster, figures):
     cluster.wait_until_well()
     # Leaderships still go to where they belong.
     wait_for(cluster.is_balanced)
-    sqs = client.sqs_of_users(cluster.endpoints[0])
-    url = sqs.create_queue(QueueName=QUEUE)["QueueUrl"]
-
-    def terms() -> dict[str, int]:
-        return {group["name"]: group["term"] for group in cluster.nodes[0].status()["groups"]}
+    url = queue_at(cluster.endpoints[0], QUEUE).url
 
     def logged() -> list[int]:
         return [node.log_path.stat().st_size for node in cluster.nodes]
 
-    terms_before, logged_before = terms(), logged()
+    terms_before, logged_before = terms(cluster, 0), logged()
     with SendProbe(cluster.nodes[1].place, url) as probe:
         time.sleep(WATCHED_SECONDS)
     bytes_a_minute = [
@@ -109,7 +105,7 @@ def test_at_debug_leaders_stay_and_people_can_read(make_cluster, figures):
         for before, after in zip(logged_before, logged(), strict=True)
     ]
     figures.note(bytes_a_minute=bytes_a_minute, sends=len(probe.attempts))
-    assert terms() == terms_before
+    assert terms(cluster, 0) == terms_before
     assert probe.failures() == []
     assert max(bytes_a_minute) <= DEBUG_BYTES_A_MINUTE_MAX
 

@@ -9,10 +9,12 @@ from collections import Counter
 import pytest
 
 from squorum_tests.faults.slow_disk import syncs_take
+from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.node import Node
 from squorum_tests.size import LONG, seed, size
 from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.profile import Profile
+from squorum_tests.workloads.service import terms
 from squorum_tests.workloads.workload import judge, running
 
 # The short form shares the CPU with other tests, which can stall a node for longer than the default
@@ -29,6 +31,7 @@ SECONDS_WITHOUT_LEADER_MAX = 1.0 * SCALE
 ELECTED_SECONDS_MAX = 60.0
 POLL_SECONDS = 0.02
 QUIET = {"producers": 1, "consumers": 1, "send_period_seconds": 0.1}
+PROFILES = [Profile("orders", **QUIET), Profile("payments.fifo", **QUIET)]
 
 pytestmark = [
     pytest.mark.timeout(600),
@@ -55,18 +58,17 @@ def test_death_of_a_leader(cluster, figures, sync_milliseconds, slow_nodes):
     asked, dying = cluster.nodes[0], 2
     dead = cluster.nodes[dying].status()["this_node"]
     impaired = asked.status()["this_node"] if is_impaired(sync_milliseconds, slow_nodes) else None
-    profiles = [Profile("orders", **QUIET), Profile("payments.fifo", **QUIET)]
-    with running(asked.endpoint, profiles, seed()) as workloads:
+    with running(asked.endpoint, PROFILES, seed()) as workloads:
         with syncs_take(sync_milliseconds / 1000, cluster.nodes[:slow_nodes]):
             groups = asked.status()["groups"]
             time.sleep(STEADY_SECONDS)
-            assert elections_since(groups, asked) == handovers(groups, impaired)
+            assert elections_since(groups, cluster) == handovers(groups, impaired)
             cluster.kill(dying)
             outage = seconds_until_led(asked, dead)
             groups = asked.status()["groups"]
             time.sleep(STEADY_SECONDS)
             # Every majority now includes the slow node, so it may keep the leaderships that it won.
-            assert elections_since(groups, asked) <= handovers(groups, impaired)
+            assert elections_since(groups, cluster) <= handovers(groups, impaired)
         figures.note(seconds_without_leader=round(outage, 2))
         cluster.start_node(dying)
         judge(workloads, acked_min=5, figures=figures)
@@ -85,12 +87,11 @@ def test_sudden_slowness_costs_one_election_per_transfer(cluster, sync_milliseco
     An impaired node receives no leaderships. The test above counts the elections of its handover.
     """
     asked = cluster.nodes[0]
-    profiles = [Profile("orders", **QUIET), Profile("payments.fifo", **QUIET)]
-    with running(asked.endpoint, profiles, seed()) as workloads:
+    with running(asked.endpoint, PROFILES, seed()) as workloads:
         with syncs_take(sync_milliseconds / 1000, cluster.nodes[:slow_nodes]):
-            before = terms_of(asked)
+            before = terms(cluster, 0)
             wait_for(lambda: has_preferred_leaders(asked), seconds=2 * ELECTED_SECONDS_MAX)
-            elections = {name: term - before[name] for name, term in terms_of(asked).items()}
+            elections = {name: term - before[name] for name, term in terms(cluster, 0).items()}
         judge(workloads, acked_min=5)
     assert max(elections.values()) <= 1, elections
 
@@ -102,14 +103,10 @@ def has_preferred_leaders(node: Node) -> bool:
     return is_placed and all(group["leader"] for group in groups)
 
 
-def terms_of(node: Node) -> dict[str, int]:
-    return {group["name"]: group["term"] for group in node.status()["groups"]}
-
-
-def elections_since(groups: list[dict], node: Node) -> Counter[str]:
+def elections_since(groups: list[dict], cluster: Cluster) -> Counter[str]:
     """The number of terms that each group has started since the status that listed `groups`."""
-    terms = terms_of(node)
-    return Counter({group["name"]: terms[group["name"]] - group["term"] for group in groups})
+    now = terms(cluster, 0)
+    return Counter({group["name"]: now[group["name"]] - group["term"] for group in groups})
 
 
 def handovers(groups: list[dict], impaired: str | None) -> Counter[str]:

@@ -17,6 +17,7 @@ from squorum_tests.sqs.raw_http import RawConnection, request_bytes
 from squorum_tests.sqs.topic import queue_arn, queue_at
 from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.function_speed import counting_function, poller, take_calls
+from squorum_tests.workloads.service import wait_until_idle
 
 pytestmark = [pytest.mark.long("measures speed, which needs an idle machine")]
 
@@ -128,21 +129,9 @@ def test_latency_from_send_to_invocation(cluster, host):
     assert p50 <= LATENCY_MS_MAX
 
 
-def wait_until_quiet(cluster) -> None:
-    """Waits until the nodes have stopped writing to their logs."""
-    began = quiet_since = time.monotonic()
-    previous = None
-    while time.monotonic() - quiet_since < QUIET_SECONDS:
-        records = [node.metric("squorum_log_records") for node in cluster.nodes]
-        if records != previous:
-            previous, quiet_since = records, time.monotonic()
-        assert quiet_since - began < 120, "the cluster does not become idle"
-        time.sleep(1)
-
-
 def measure_idle_cpu(cluster) -> list[float]:
     """Returns the CPU use of all nodes together in each run, as a percentage of one core."""
-    wait_until_quiet(cluster)
+    wait_until_idle(cluster, QUIET_SECONDS, deadline_seconds=120)
     runs = []
     for _ in range(IDLE_RUNS):
         before, began = sum(node.cpu_seconds() for node in cluster.nodes), time.monotonic()
