@@ -10,6 +10,19 @@ from squorum_tests.nodes.node import Node
 from squorum_tests.programs.function import Function, write_configuration
 
 
+@pytest.fixture
+def start_settled(make_large_cluster):
+    """Starts a cluster for one test, and waits until no replica has to move."""
+
+    def start(count: int, *arguments: str, **options) -> LargeCluster:
+        cluster = make_large_cluster(count, arguments=arguments, **options)
+        cluster.start()
+        cluster.wait_until_settled()
+        return cluster
+
+    return start
+
+
 @pytest.fixture(scope="module")
 def function() -> Iterator[Function]:
     with Function("worker") as function:

@@ -18,17 +18,6 @@ ARGUMENTS = ("--shards", str(SHARDS))
 BODIES = ["first", "second"]
 
 
-@pytest.fixture
-def start(make_large_cluster):
-    def start(count: int) -> LargeCluster:
-        cluster = make_large_cluster(count, arguments=ARGUMENTS)
-        cluster.start()
-        cluster.wait_until_settled()
-        return cluster
-
-    return start
-
-
 def fill_every_shard(cluster: LargeCluster, prefix: str = "on") -> dict[str, int]:
     """Sends `BODIES` to one FIFO queue on each shard, and returns the shard of each queue."""
     node, count = cluster.running_nodes[0], len(cluster.placement().shards)
@@ -55,8 +44,8 @@ def have_caught_up(cluster: LargeCluster) -> bool:
 
 
 @pytest.mark.long("starts two clusters")
-def test_a_backup_of_many_nodes_is_complete_in_three(start, repository):
-    source = start(size(5, 9))
+def test_a_backup_of_many_nodes_is_complete_in_three(start_settled, repository):
+    source = start_settled(size(5, 9), *ARGUMENTS)
     queues = fill_every_shard(source)
     assert len(queues) > SHARDS
     with Load(source.nodes[1]) as load:
@@ -71,7 +60,7 @@ def test_a_backup_of_many_nodes_is_complete_in_three(start, repository):
     assert backup["shards"] == SHARDS
     assert backup["added_shards"] >= len(queues) - SHARDS
 
-    target = start(3)
+    target = start_settled(3, *ARGUMENTS)
     repository.restore(target.nodes[0])
     print(f"{expectation.check(target.nodes[1])} messages of the load were restored")
     check_bodies(target.nodes[2], queues)
@@ -79,13 +68,13 @@ def test_a_backup_of_many_nodes_is_complete_in_three(start, repository):
 
 
 @pytest.mark.long("starts and grows a second large cluster")
-def test_shards_that_a_backup_lacks_work_after_the_restore(start, repository):
-    source = start(3)
+def test_shards_that_a_backup_lacks_work_after_the_restore(start_settled, repository):
+    source = start_settled(3, *ARGUMENTS)
     queues = fill_every_shard(source)
     repository.create(source.nodes[0])
     source.kill(*source.running)
 
-    target = start(5)
+    target = start_settled(5, *ARGUMENTS)
     restored = len(target.placement().shards)
     repository.restore(target.nodes[4])
     target.grow(2)
@@ -94,8 +83,8 @@ def test_shards_that_a_backup_lacks_work_after_the_restore(start, repository):
 
 
 @pytest.mark.long("starts a large cluster")
-def test_salvage_combines_partial_survivors_and_reports_a_missing_shard(start, repository):
-    source = start(6)
+def test_salvage_combines_partial_survivors_and_reports_a_missing_shard(start_settled, repository):
+    source = start_settled(6, *ARGUMENTS)
     queues = fill_every_shard(source)
     placement = source.placement()
     lost = placement.shards[0].voters
@@ -114,7 +103,7 @@ def test_salvage_combines_partial_survivors_and_reports_a_missing_shard(start, r
     assert emptied <= {arn.split(":")[-1] for arn in report["incomplete_queues"]}
     repository.verify()
 
-    node = start(3).nodes[0]
+    node = start_settled(3, *ARGUMENTS).nodes[0]
     repository.restore(node, "--id", report["backup"]["id"])
     for name in emptied:
         assert queue_of(node, name).counters() == (0, 0, 0)

@@ -18,10 +18,8 @@ P99_SECONDS_MAX = 1.0
 PROBE_SECONDS = 0.5
 
 
-def test_node_without_a_replica(make_large_cluster, figures):
-    cluster = make_large_cluster(6)
-    cluster.start()
-    cluster.wait_until_settled()
+def test_node_without_a_replica(start_settled, figures):
+    cluster = start_settled(6)
     queue = create_queue(cluster, ".fifo")
     (shard,) = cluster.shards_of(queue)
     outages: list[float] = []

@@ -8,8 +8,9 @@ import pytest
 from squorum_tests.nodes.large_cluster import LargeCluster
 from squorum_tests.reports.runs import percentile
 from squorum_tests.sqs.bulk import send_all
-from squorum_tests.sqs.placed import create_queue, through
+from squorum_tests.sqs.placed import through
 from squorum_tests.workloads.probe import SendProbe
+from squorum_tests.workloads.service import queue_on_each_shard
 
 pytestmark = [pytest.mark.long("measures time"), pytest.mark.timeout(1800)]
 
@@ -26,12 +27,9 @@ JOIN_SECONDS_MAX = 60
 P99_FACTOR_MAX = 3
 
 
-def fill_every_shard(cluster: LargeCluster, shard_count: int) -> list[str]:
+def fill_every_shard(cluster: LargeCluster) -> list[str]:
     """Returns the name of one FIFO queue with a backlog on each shard."""
-    names = [
-        create_queue(cluster, ".fifo", lambda shards, shard=shard: shards == [shard])
-        for shard in range(shard_count)
-    ]
+    names = queue_on_each_shard(cluster)
     for name in names:
         tags = map(str, range(MESSAGES_PER_SHARD))
         send_all(cluster.endpoints[0], through(cluster, 0, name), tags, MESSAGE_BYTES)
@@ -48,7 +46,8 @@ def test_share_and_latency(make_large_cluster, figures):
     arguments = ("--log-retention-mib", "16", "--checkpoint-mib", "32")
     cluster = make_large_cluster(NODES, arguments=arguments)
     cluster.start()
-    names = fill_every_shard(cluster, len(cluster.wait_until_leaders_are_even().shards))
+    cluster.wait_until_leaders_are_even()
+    names = fill_every_shard(cluster)
     (new,) = cluster.start_joining()
     with contextlib.ExitStack() as stack:
         probes = []

@@ -18,10 +18,8 @@ MESSAGES = 10
 
 
 @pytest.fixture
-def five(make_large_cluster) -> LargeCluster:
-    cluster = make_large_cluster(5, arguments=("--shards", "5"))
-    cluster.start()
-    cluster.wait_until_settled()
+def five(start_settled) -> LargeCluster:
+    cluster = start_settled(5, "--shards", "5")
     cluster.run("cluster", "rebalance", "pause")
     return cluster
 

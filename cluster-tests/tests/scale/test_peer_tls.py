@@ -11,10 +11,8 @@ NODES = 12
 
 
 @pytest.mark.parametrize("has_secret", [False, True], ids=["certificates", "secret"])
-def test_tls_becomes_required_after_a_rolling_restart(make_large_cluster, tmp_path, has_secret):
-    cluster = make_large_cluster(NODES)
-    cluster.start()
-    cluster.wait_until_settled()
+def test_tls_becomes_required_after_a_rolling_restart(start_settled, tmp_path, has_secret):
+    cluster = start_settled(NODES)
     name = create_queue(cluster)
     through(cluster, 0, name).send("before")
     for index, node in enumerate(cluster.nodes):

@@ -1,5 +1,7 @@
 """Every cluster has a replication factor, which decides what adding or removing a node does."""
 
+from functools import partial
+
 import pytest
 
 from squorum_tests.nodes.large_cluster import LargeCluster
@@ -13,14 +15,8 @@ FEWER = "--allow-fewer-replicas"
 
 
 @pytest.fixture
-def start(make_large_cluster):
-    def start(seeds: int, *arguments: str) -> LargeCluster:
-        cluster = make_large_cluster(seeds, replication_factor=None, arguments=arguments)
-        cluster.start()
-        cluster.wait_until_settled()
-        return cluster
-
-    return start
+def start(start_settled):
+    return partial(start_settled, replication_factor=None)
 
 
 def has_too_few_members(cluster: LargeCluster) -> bool:

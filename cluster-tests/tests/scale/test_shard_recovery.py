@@ -10,10 +10,11 @@ from squorum_tests.nodes.large_cluster import EXIT_DEADLINE_SECONDS, LargeCluste
 from squorum_tests.programs.documents import commands
 from squorum_tests.sqs import client
 from squorum_tests.sqs.placed import ATTEMPTS_MAX
-from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.queue import Queue, code_of, create_queue
 from squorum_tests.sqs.redrive import move_back, send_dead_letters
 from squorum_tests.sqs.topic import RAW, Topic, sns_at
 from squorum_tests.waiting import wait_for
+from squorum_tests.workloads.dead_letters import in_transfer
 
 pytestmark = [pytest.mark.xdist_group("scale"), pytest.mark.timeout(900)]
 
@@ -70,10 +71,9 @@ def create_queues(cluster: LargeCluster, gateway: int, counts: dict[int, int]) -
     sqs = client.sqs_of_users(cluster.endpoints[gateway])
     found: dict[int, list[Queue]] = {shard: [] for shard in counts}
     for number in range(ATTEMPTS_MAX):
-        name = f"queue{number}.fifo"
-        url = sqs.create_queue(QueueName=name, Attributes={"FifoQueue": "true"})["QueueUrl"]
-        (partition,) = cluster.partitions(name, gateway)
-        found.setdefault(partition["shard"], []).append(Queue(sqs, url))
+        queue = create_queue(sqs, f"queue{number}.fifo")
+        (partition,) = cluster.partitions(queue.name, gateway)
+        found.setdefault(partition["shard"], []).append(queue)
         if all(len(found[shard]) >= count for shard, count in counts.items()):
             return [found[shard][:count] for shard, count in counts.items()]
     raise AssertionError("some shards received too few queues")
@@ -104,10 +104,6 @@ def wait_until_replicated(cluster: LargeCluster, index: int, shard: int) -> None
 
     newest = max(it or 0 for it in applied().values())
     wait_for(lambda: (applied()[cluster.id_of(index)] or 0) >= newest)
-
-
-def count_transfers(cluster: LargeCluster) -> float:
-    return sum(node.metric("squorum_messages_in_transfer") for node in cluster.running_nodes)
 
 
 def is_key_scan_complete(cluster: LargeCluster) -> bool:
@@ -188,7 +184,7 @@ def test_lost_shards_are_recovered(kms, make_large_cluster, tmp_path, lost_count
     kept.set(DelaySeconds=0, MessageRetentionPeriod=3600)
     check_flows("before")
     # A transfer whose acknowledgment is still on its way would be repeated after the recovery.
-    wait_for(lambda: count_transfers(cluster) == 0)
+    wait_for(lambda: not any(in_transfer(cluster)))
     lost = [*roles.lost, roles.third][:lost_count]
     if roles.third not in lost:
         wait_until_replicated(cluster, roles.third, EXPOSED)

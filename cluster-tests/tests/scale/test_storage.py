@@ -17,10 +17,8 @@ MESSAGE_BYTES = 16 << 10
 SHARE_MAX = 0.45
 
 
-def test_nine_nodes(make_large_cluster, figures):
-    cluster = make_large_cluster(NODES, zones=ZONES)
-    cluster.start()
-    cluster.wait_until_settled()
+def test_nine_nodes(start_settled, figures):
+    cluster = start_settled(NODES, zones=ZONES)
     names = [create_queue(cluster) for _ in range(QUEUES)]
 
     def fill(worker: int) -> None:

@@ -6,7 +6,7 @@ import pytest
 from botocore.exceptions import ClientError
 
 from squorum_tests.backup.contents import new_queue, queue_of
-from squorum_tests.faults.fake_kms import FakeKms, arn_of
+from squorum_tests.faults.fake_kms import arn_of
 from squorum_tests.nodes.large_cluster import LargeCluster
 from squorum_tests.nodes.node import Node
 from squorum_tests.sqs.client import ACCOUNT
@@ -80,26 +80,25 @@ def check_lost_shard(cluster: LargeCluster, shard: int, observer: Node) -> None:
         assert re.search(rf"The counts omit the messages in .*shard-{shard},", output), output
 
 
-def test_every_view_covers_the_shards_on_other_nodes(make_large_cluster):
+def test_every_view_covers_the_shards_on_other_nodes(make_large_cluster, kms):
     arguments = ("--shards", "4", "--max-stored-mib-per-account", "1")
     cluster = make_large_cluster(6, arguments=arguments)
-    with FakeKms() as kms:
-        for node in cluster.nodes:
-            kms.configure(node)
-        cluster.start()
-        voters = cluster.wait_until_settled().meta.voters
-        cluster.run("cluster", "rebalance", "pause")
-        new_queue(cluster.nodes[0], NAME, KmsMasterKeyId="orders")
-        [shard] = cluster.shards_of(NAME)
-        holder = cluster.nodes[cluster.with_replica(shard)[0]]
-        # Prefer a node that does not record the history either.
-        others = sorted(cluster.without_replica(shard), key=lambda it: cluster.id_of(it) in voters)
-        observer = cluster.nodes[others[0]]
-        for number in range(MESSAGES):
-            queue_of(holder, NAME).send(BODY, group="g", id=str(number))
+    for node in cluster.nodes:
+        kms.configure(node)
+    cluster.start()
+    voters = cluster.wait_until_settled().meta.voters
+    cluster.run("cluster", "rebalance", "pause")
+    new_queue(cluster.nodes[0], NAME, KmsMasterKeyId="orders")
+    [shard] = cluster.shards_of(NAME)
+    holder = cluster.nodes[cluster.with_replica(shard)[0]]
+    # Prefer a node that does not record the history either.
+    others = sorted(cluster.without_replica(shard), key=lambda it: cluster.id_of(it) in voters)
+    observer = cluster.nodes[others[0]]
+    for number in range(MESSAGES):
+        queue_of(holder, NAME).send(BODY, group="g", id=str(number))
 
-        check_counts(cluster, observer)
-        check_quota(observer)
-        wait_for(lambda: scan(observer) == (MESSAGES, True))
-        check_diagnosis_and_history(holder, observer)
-        check_lost_shard(cluster, shard, observer)
+    check_counts(cluster, observer)
+    check_quota(observer)
+    wait_for(lambda: scan(observer) == (MESSAGES, True))
+    check_diagnosis_and_history(holder, observer)
+    check_lost_shard(cluster, shard, observer)
