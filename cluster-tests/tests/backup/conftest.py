@@ -9,6 +9,7 @@ from squorum_tests.backup import backlog
 from squorum_tests.backup.bucket import Bucket
 from squorum_tests.backup.contents import FUNCTION
 from squorum_tests.backup.fake_s3 import VIRTUAL_HOST, FakeS3
+from squorum_tests.backup.services import S3
 from squorum_tests.machines.name_server import NameServer
 from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.node import Node
@@ -57,3 +58,8 @@ def bucket_of(tmp_path):
             return bucket
 
         yield make
+
+
+@pytest.fixture
+def bucket(bucket_of):
+    return bucket_of(S3)

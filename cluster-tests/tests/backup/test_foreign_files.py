@@ -83,8 +83,7 @@ def test_a_copy_of_a_manifest_keeps_its_chunks_under_any_name(repository, start_
     assert repository.verify() == ["before", new]
 
 
-def test_in_a_bucket(bucket_of, ten_messages, start_node):
-    bucket = bucket_of(S3)
+def test_in_a_bucket(bucket, ten_messages, start_node):
     old = bucket.create_id(ten_messages)
     keys = {f"{PREFIX}/{name}" for name in (*NAMES, *KEYS)}
     for key in keys:

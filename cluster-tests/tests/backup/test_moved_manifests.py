@@ -10,7 +10,6 @@ import pytest
 from squorum_tests.backup import backlog
 from squorum_tests.backup.bucket import PREFIX
 from squorum_tests.backup.repository import Directory
-from squorum_tests.backup.services import S3
 from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.node import Node
 
@@ -38,8 +37,7 @@ def old(original, repository):
 
 
 @pytest.fixture
-def bucket(original, bucket_of):
-    bucket = bucket_of(S3)
+def bucket(original, bucket):
     for path in (*original.chunks(), *original.path.glob("backups/*")):
         bucket.s3.put(f"{PREFIX}/{path.relative_to(original.path)}", path.read_bytes())
     return bucket

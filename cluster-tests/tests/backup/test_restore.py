@@ -16,7 +16,7 @@ from squorum_tests.nodes.stored import queue_names
 from squorum_tests.sqs import client
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow
-from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.queue import code_of, create_queue
 from squorum_tests.sqs.topic import Topic, queue_arn, typed
 from squorum_tests.waiting import wait_for
 
@@ -91,7 +91,7 @@ def test_existing_definitions_are_replaced(start_node, secured, repository):
 def test_clients_get_503_during_a_restore(start_node, repository):
     target = start_node()
     sqs = client.sqs(target.endpoint)
-    jobs = Queue(sqs, sqs.create_queue(QueueName="jobs")["QueueUrl"])
+    jobs = create_queue(sqs, "jobs")
     topic = Topic(client.of_service("sns", target.endpoint, contents.ROOT), "events")
     topic.subscribe(queue_arn("jobs"))
     calls = (jobs.send, jobs.receive, topic.publish, lambda: sqs.create_queue(QueueName="new"))

@@ -4,7 +4,7 @@ import pytest
 
 from squorum_tests.backup import backlog
 from squorum_tests.backup.contents import connect, new_queue
-from squorum_tests.backup.services import GCS, S3, error
+from squorum_tests.backup.services import GCS, error
 from squorum_tests.variants import long_variant
 
 
@@ -43,16 +43,15 @@ def test_a_backup_replaces_a_damaged_file(repository, ten_messages):
 @pytest.mark.parametrize(
     "kind", [long_variant("flipped"), long_variant("truncated"), "GLACIER", "INTELLIGENT_TIERING"]
 )
-def test_a_backup_replaces_an_unusable_object_under_object_lock(bucket_of, ten_messages, kind):
-    bucket = bucket_of(S3)
+def test_a_backup_replaces_an_unusable_object_under_object_lock(bucket, ten_messages, kind):
     bucket.s3.retention_seconds = 3600
     old = bucket.create_id(ten_messages)
     damage(bucket, largest_key(bucket), kind)
     assert [old, bucket.create_id(ten_messages)] == bucket.verify()
 
 
-def test_an_archived_chunk_is_replaced_while_it_is_temporarily_readable(bucket_of, ten_messages):
-    (bucket := bucket_of(S3)).create(ten_messages)
+def test_an_archived_chunk_is_replaced_while_it_is_temporarily_readable(bucket, ten_messages):
+    bucket.create(ten_messages)
     bucket.s3.objects[key := largest_key(bucket)].storage_class = "DEEP_ARCHIVE"
     bucket.create(ten_messages)
     assert bucket.s3.objects[key].storage_class == "STANDARD"
@@ -79,9 +78,9 @@ def test_a_backup_fails_if_a_chunk_stays_unusable(bucket_of, ten_messages, obsta
 
 
 def test_a_restore_finds_an_unusable_chunk_before_it_changes_the_cluster(
-    bucket_of, ten_messages, start_node
+    bucket, ten_messages, start_node
 ):
-    (bucket := bucket_of(S3)).create(ten_messages)
+    bucket.create(ten_messages)
     own, key = new_queue(target := start_node(), "own"), largest_key(bucket)
     intact = bucket.s3.objects[key].body
     for kind in ("flipped", "truncated", "GLACIER"):

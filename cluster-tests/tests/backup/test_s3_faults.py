@@ -35,8 +35,7 @@ def once(bucket, is_wanted, respond):
     return found
 
 
-def test_an_unanswered_write_of_a_lock_is_repeated_in_time(bucket_of):
-    bucket = bucket_of(S3)
+def test_an_unanswered_write_of_a_lock_is_repeated_in_time(bucket):
     bucket.s3.put(UNUSED_CHUNK)
     unanswered = once(bucket, lambda it: it.matches("PUT", "locks"), lambda _: UNANSWERED)
     assert bucket.prune()["deleted_chunks"] == 1
@@ -45,8 +44,8 @@ def test_an_unanswered_write_of_a_lock_is_repeated_in_time(bucket_of):
 
 @pytest.mark.long("waits for a renewal and for its timeout")
 @pytest.mark.parametrize("count", [1, 3])
-def test_unanswered_renewals_do_not_lose_the_lock(bucket_of, ten_messages, count):
-    bucket, writes, renewed = bucket_of(S3), [], threading.Event()
+def test_unanswered_renewals_do_not_lose_the_lock(bucket, ten_messages, count):
+    writes, renewed = [], threading.Event()
 
     def handle(request):
         if request.matches("PUT", "locks"):
@@ -65,8 +64,8 @@ def test_unanswered_renewals_do_not_lose_the_lock(bucket_of, ten_messages, count
 
 
 @pytest.mark.long("outlasts a lock's validity")
-def test_a_deletion_is_not_retried_after_the_lock_is_lost(bucket_of):
-    bucket, deletions = bucket_of(S3), []
+def test_a_deletion_is_not_retried_after_the_lock_is_lost(bucket):
+    deletions = []
     bucket.s3.put(UNUSED_CHUNK)
 
     def handle(request):
@@ -85,8 +84,7 @@ def test_a_deletion_is_not_retried_after_the_lock_is_lost(bucket_of):
     "refusal",
     [error(400, "ExpiredToken"), long_variant(error(403, "InvalidAccessKeyId"))],
 )
-def test_credentials_are_loaded_again_when_they_stop_working(bucket_of, ten_messages, refusal):
-    bucket = bucket_of(S3)
+def test_credentials_are_loaded_again_when_they_stop_working(bucket, ten_messages, refusal):
     del bucket.environment["SQUORUM_S3_ACCESS_KEY_ID"]
     del bucket.environment["SQUORUM_S3_SECRET_ACCESS_KEY"]
     file, tokens = bucket.home / "credentials", []
@@ -114,16 +112,15 @@ def test_credentials_are_loaded_again_when_they_stop_working(bucket_of, ten_mess
 
 
 @pytest.mark.long("waits for the retries")
-def test_a_token_that_stays_expired_is_reported(bucket_of):
-    bucket, started_at = bucket_of(S3), time.monotonic()
+def test_a_token_that_stays_expired_is_reported(bucket):
+    started_at = time.monotonic()
     bucket.s3.handle = lambda _request: error(400, "ExpiredToken")
     assert "ExpiredToken" in bucket.fail("list")
     assert time.monotonic() - started_at < MINUTE / 2
 
 
 @pytest.mark.parametrize("minutes", [20, -20])
-def test_the_clock_of_the_service_may_be_wrong(bucket_of, ten_messages, minutes):
-    bucket = bucket_of(S3)
+def test_the_clock_of_the_service_may_be_wrong(bucket, ten_messages, minutes):
     bucket.s3.clock_offset_seconds = minutes * MINUTE
     old, new = bucket.create_id(ten_messages), bucket.create_id(ten_messages)
     bucket.s3.put(f"{PREFIX}/locks/create-0123456789abcdef")
@@ -135,8 +132,7 @@ def test_the_clock_of_the_service_may_be_wrong(bucket_of, ten_messages, minutes)
     assert bucket.verify() == [new]
 
 
-def test_the_clock_of_the_service_may_jump(bucket_of, ten_messages):
-    bucket = bucket_of(S3)
+def test_the_clock_of_the_service_may_jump(bucket, ten_messages):
 
     def handle(request):
         if request.matches("PUT", "locks"):
@@ -157,8 +153,7 @@ def test_the_clock_of_the_service_may_jump(bucket_of, ten_messages):
         long_variant(("--s3-encryption", "aws:kms:dsse"), {"": "aws:kms:dsse"}),
     ],
 )
-def test_a_bucket_can_require_encryption(bucket_of, ten_messages, options, headers):
-    bucket = bucket_of(S3)
+def test_a_bucket_can_require_encryption(bucket, ten_messages, options, headers):
     required = {f"x-amz-server-side-encryption{end}": it for end, it in headers.items()}
     bucket.s3.required_headers = required
     assert "--s3-encryption" in bucket.fail("create", node=ten_messages)
@@ -173,8 +168,7 @@ def test_a_kms_key_needs_encryption_with_the_kms(bucket_of):
 
 @pytest.mark.parametrize("method", ["GET", "PUT", "DELETE"])
 @pytest.mark.parametrize("response", [error(200, "InternalError"), long_variant(web_page(200))])
-def test_the_status_200_alone_is_not_a_success(bucket_of, ten_messages, method, response):
-    bucket = bucket_of(S3)
+def test_the_status_200_alone_is_not_a_success(bucket, ten_messages, method, response):
     bucket.s3.put(UNUSED_CHUNK)
     found = once(bucket, lambda it: it.matches(method, "chunks"), lambda _: response)
     assert [bucket.create_id(ten_messages)] == bucket.verify()
@@ -192,8 +186,7 @@ def test_the_status_200_alone_is_not_a_success(bucket_of, ten_messages, method, 
         long_variant("chunk", "stalled"),
     ],
 )
-def test_an_incomplete_response_is_requested_again(bucket_of, ten_messages, subject, delivery):
-    bucket = bucket_of(S3)
+def test_an_incomplete_response_is_requested_again(bucket, ten_messages, subject, delivery):
     created = bucket.create_id(ten_messages)
     found = once(
         bucket,
@@ -204,8 +197,7 @@ def test_an_incomplete_response_is_requested_again(bucket_of, ten_messages, subj
     assert found
 
 
-def test_a_character_that_xml_prohibits_does_not_end_a_listing(bucket_of, ten_messages):
-    bucket = bucket_of(S3)
+def test_a_character_that_xml_prohibits_does_not_end_a_listing(bucket, ten_messages):
     created = bucket.create_id(ten_messages)
     bucket.s3.put(f"{PREFIX}/backups/\x07")
 
@@ -219,8 +211,8 @@ def test_a_character_that_xml_prohibits_does_not_end_a_listing(bucket_of, ten_me
     assert bucket.ids() == [created]
 
 
-def test_a_listing_that_repeats_a_page_is_an_error(bucket_of):
-    bucket, pages = bucket_of(S3), []
+def test_a_listing_that_repeats_a_page_is_an_error(bucket):
+    pages = []
     for number in range(20):
         bucket.s3.put(f"{PREFIX}/backups/{number}")
 
@@ -233,8 +225,8 @@ def test_a_listing_that_repeats_a_page_is_an_error(bucket_of):
 
 
 @pytest.mark.long("waits for the service")
-def test_a_backup_outlasts_a_restart_of_the_service(bucket_of, ten_messages):
-    bucket, stopped_at = bucket_of(S3), []
+def test_a_backup_outlasts_a_restart_of_the_service(bucket, ten_messages):
+    stopped_at = []
 
     def handle(request):
         if request.matches("PUT", "chunks"):

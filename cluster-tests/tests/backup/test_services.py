@@ -82,8 +82,7 @@ def test_a_wrong_region_names_the_right_one(bucket_of, service):
     assert "&apos;" not in message
 
 
-def test_a_missing_bucket_is_not_an_empty_target(bucket_of, ten_messages):
-    bucket = bucket_of(S3)
+def test_a_missing_bucket_is_not_an_empty_target(bucket, ten_messages):
     bucket.location = "s3://absent/prefix"
     message = bucket.fail("create", node=ten_messages)
     assert "NoSuchBucket" in message
@@ -168,15 +167,14 @@ def test_retry_after_is_honored(bucket_of):
 
 
 @pytest.mark.long("waits for a minute")
-def test_retries_end_after_a_minute(bucket_of):
-    bucket, started_at = bucket_of(S3), time.monotonic()
+def test_retries_end_after_a_minute(bucket):
+    started_at = time.monotonic()
     bucket.s3.handle = lambda _request: error(503, "SlowDown")
     assert "SlowDown" in bucket.fail("list")
     assert 30 < time.monotonic() - started_at < 120
 
 
-def test_credentials_that_cannot_delete_are_reported(bucket_of, ten_messages):
-    bucket = bucket_of(S3)
+def test_credentials_that_cannot_delete_are_reported(bucket, ten_messages):
     old, _ = bucket.create_id(ten_messages), bucket.create_id(ten_messages)
 
     def deny_deletion(request):
