@@ -4,6 +4,7 @@ import random
 import threading
 import time
 
+from squorum_tests.sqs.bulk import handles
 from squorum_tests.workloads.caller import Caller
 from squorum_tests.workloads.history import (
     Delete,
@@ -92,12 +93,8 @@ class Consumer:
         self._record_delete(message, started, done is not None)
 
     def _delete_batch(self, messages: list[dict]) -> None:
-        entries = [
-            {"Id": str(index), "ReceiptHandle": message["ReceiptHandle"]}
-            for index, message in enumerate(messages)
-        ]
         started = time.monotonic()
-        done = self._caller.call(self._sqs.delete_message_batch, Entries=entries)
+        done = self._caller.call(self._sqs.delete_message_batch, Entries=handles(messages))
         answer = done.answer if done else {}
         deleted = {entry["Id"] for entry in answer.get("Successful", [])}
         for failed in answer.get("Failed", []):

@@ -7,6 +7,7 @@ from collections.abc import Callable
 
 from squorum_tests.reports.figures import Figures
 from squorum_tests.sqs import client
+from squorum_tests.sqs.queue import Queue, create_queue
 from squorum_tests.workloads.caller import Caller
 from squorum_tests.workloads.checker import check
 from squorum_tests.workloads.consumer import Consumer
@@ -82,15 +83,8 @@ class Workload:
         join(self._consumers)
         self._assert_no_failure()
 
-    def counters(self) -> dict[str, int]:
-        names = [
-            "ApproximateNumberOfMessages",
-            "ApproximateNumberOfMessagesNotVisible",
-            "ApproximateNumberOfMessagesDelayed",
-        ]
-        sqs = self._connect(self.endpoints[0])
-        answer = sqs.get_queue_attributes(QueueUrl=self.queue_url, AttributeNames=names)
-        return {name: int(answer["Attributes"][name]) for name in names}
+    def counters(self) -> tuple[int, int, int]:
+        return Queue(self._connect(self.endpoints[0]), self.queue_url).counters()
 
     def abandon(self) -> None:
         """Lets all threads end, whatever they were doing."""
@@ -100,14 +94,12 @@ class Workload:
     def _create_queue(self) -> str:
         attributes = {"VisibilityTimeout": str(self.profile.visibility_timeout_seconds)}
         if self.profile.fifo:
-            attributes["FifoQueue"] = "true"
             scope = self.profile.deduplication_scope
             attributes["DeduplicationScope"] = scope
             limit = "perQueue" if scope == "queue" else "perMessageGroupId"
             attributes["FifoThroughputLimit"] = limit
         sqs = self._connect(self.endpoints[0])
-        created = sqs.create_queue(QueueName=self.profile.queue_name, Attributes=attributes)
-        return created["QueueUrl"]
+        return create_queue(sqs, self.profile.queue_name, **attributes).url
 
     def _thread(self, role: Callable, index: int, argument: int) -> threading.Thread:
         endpoint = self.endpoints[index % len(self.endpoints)]
@@ -160,7 +152,7 @@ def judge(workloads: list[Workload], acked_min: int, figures: Figures | None = N
         print(verdict.summary())
         verdict.assert_clean()
         assert verdict.acked > acked_min, "too little load to mean anything"
-        assert set(workload.counters().values()) == {0}, "drained, and yet not empty"
+        assert workload.counters() == (0, 0, 0), "drained, and yet not empty"
 
 
 @contextlib.contextmanager

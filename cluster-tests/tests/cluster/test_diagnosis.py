@@ -110,9 +110,8 @@ def test_a_redrive_policy_without_effect_is_reported(node, shared_nodes):
 def test_a_loop_of_dead_letter_queues_is_reported(node, shared_nodes):
     first, second = queue_at(node.endpoint, "first"), queue_at(node.endpoint, "second")
     began = time.time()
-    for source, target in ((first, first), (second, first)):
-        policy = {"deadLetterTargetArn": target.arn, "maxReceiveCount": 3}
-        source.set(RedrivePolicy=json.dumps(policy))
+    for source in (first, second):
+        send_dead_letters(source, first, 3)
     assert listed_as(node, first) == "dead-letter loop"
     found = diagnosed(shared_nodes, first.arn, "dead-letter-loop", began)
     assert (found["kind"], found["severity"]) == ("dead-letter-loop", "critical")

@@ -8,7 +8,7 @@ from squorum_tests.nodes.cluster import output_of
 from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import create_queue
 from squorum_tests.sqs.redrive import send_dead_letters
 from squorum_tests.sqs.topic import Topic, queue_at, sns_at
 from squorum_tests.sqs.web_subscriber import (
@@ -128,8 +128,7 @@ def test_a_queue_that_denies_the_topic(serve, web):
     invoked = web.route("/functions/gone/invocations", lambda _request: Response(404))
     node = serve("--function", f"gone={invoked.url}", closed=True)
     topic = Topic(client.of_service("sns", node.endpoint, ROOT), "orders")
-    sqs = client.of_service("sqs", node.endpoint, ROOT)
-    queue = Queue(sqs, sqs.create_queue(QueueName="closed")["QueueUrl"])
+    queue = create_queue(client.of_service("sqs", node.endpoint, ROOT), "closed")
     to_queue = topic.subscribe(queue)
     subscribe(topic, function_arn("gone"), RedrivePolicy=redrive_to(queue))
     sent = topic.publish()

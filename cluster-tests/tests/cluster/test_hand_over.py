@@ -11,6 +11,7 @@ import pytest
 from squorum_tests.nodes.node import Node
 from squorum_tests.size import LONG, size
 from squorum_tests.sqs import client
+from squorum_tests.sqs.queue import create_queue
 from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.continuity import Period, assert_none, check_exceptions, longest_gap
 from squorum_tests.workloads.probe import Attempt, SendProbe
@@ -37,9 +38,8 @@ def queue_per_shard(cluster) -> dict[int, str]:
     for number in range(QUEUES_MAX):
         if len(found) == SHARDS:
             break
-        queue = f"probe{number}.fifo"
-        url = sqs.create_queue(QueueName=queue, Attributes={"FifoQueue": "true"})["QueueUrl"]
-        found.setdefault(cluster.partitions(queue)[0]["shard"], url.split("/", 3)[3])
+        queue = create_queue(sqs, f"probe{number}.fifo")
+        found.setdefault(cluster.partitions(queue.name)[0]["shard"], queue.url.split("/", 3)[3])
     assert len(found) == SHARDS, f"queues are on {sorted(found)} only"
     return found
 

@@ -54,7 +54,7 @@ def test_a_wiped_node_waits_until_it_is_taken_in_and_its_ghost_is_refused(cluste
     assert f"squorum node replace {lost}" in shown
     use(cluster, "meanwhile", 0, 2)
 
-    running = cluster.fail("node", "replace", ids_of(cluster, 2))
+    running = cluster.fail("node", "replace", cluster.nodes[2].status()["this_node"])
     assert "still running" in running
     assert "drain" not in running
     assert "not a member" in cluster.fail("node", "replace", "00000000000000aa")
@@ -81,15 +81,11 @@ def test_a_wiped_node_waits_until_it_is_taken_in_and_its_ghost_is_refused(cluste
     use(cluster, "without-ghost", 0, 2)
 
 
-def ids_of(cluster, index: int) -> str:
-    return cluster.nodes[index].status()["this_node"]
-
-
 def test_a_node_behind_its_marker_comes_back_by_itself(cluster):
     """Its log goes back to what it was before more was synced, as a restored backup would."""
     use(cluster, "before", 0, 1, 2)
     restored = cluster.nodes[1]
-    lost = ids_of(cluster, 1)
+    lost = ids(cluster)[1]
     assert restored.stop() == 0
     log = restored.data_dir / "log"
     backup = restored.directory / "backup"
@@ -110,7 +106,7 @@ def test_a_node_behind_its_marker_comes_back_by_itself(cluster):
             shutil.copy2(segment, log / segment.name)
     restored.expected_errors.append(re.compile("lost acknowledged data.*rejoining the cluster"))
     restored.start()
-    assert ids_of(cluster, 1) != lost
+    assert restored.status()["this_node"] != lost
     for node in cluster.nodes:
         wait_until_voters(node, set(ids(cluster)))
     wait_until_equal(cluster.nodes[0])

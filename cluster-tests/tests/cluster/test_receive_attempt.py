@@ -33,9 +33,7 @@ def randomness(figures):
 
 @pytest.fixture
 def name(cluster) -> str:
-    return queue_on(
-        cluster.nodes[0], "attempts.fifo", FifoQueue="true", VisibilityTimeout="600"
-    ).name
+    return queue_on(cluster.nodes[0], "attempts.fifo", VisibilityTimeout="600").name
 
 
 def through(cluster, index: int, name: str) -> Queue:

@@ -41,8 +41,11 @@ def create_queue(cluster: Cluster, name: str) -> tuple[Queue, int]:
 
 
 def send_old(cluster: Cluster, queue: Queue, gateway: int, **members: str) -> set[str]:
-    """Sends messages of which some go to the partitions of other nodes, and returns their tags."""
-    return set(overflow.spread(cluster.nodes, cluster.nodes[gateway], queue, **members))
+    """Sends messages of which some go to the partitions of other nodes, and returns their tags. A
+    backlog of newer messages follows them."""
+    old = set(overflow.spread(cluster.nodes, cluster.nodes[gateway], queue, **members))
+    send_all(cluster.endpoints[gateway], queue, map(str, range(BACKLOG)))
+    return old
 
 
 def consume(
@@ -63,7 +66,6 @@ def consume(
 def test_old_messages_are_received_despite_a_local_backlog(three):
     queue, gateway = create_queue(three, "local")
     old = send_old(three, queue, gateway)
-    send_all(three.endpoints[gateway], queue, map(str, range(BACKLOG)))
     consume(queue, old, TURN_RECEIVES, wait=1)
 
 
@@ -71,7 +73,6 @@ def test_polls_of_another_queue_do_not_use_up_the_turns(three):
     queue, gateway = create_queue(three, "interleaved")
     other = Queue(queue.sqs, queue.sqs.create_queue(QueueName="other")["QueueUrl"])
     old = send_old(three, queue, gateway)
-    send_all(three.endpoints[gateway], queue, map(str, range(BACKLOG)))
     consume(queue, old, TURN_RECEIVES, wait=0, between=other.receive)
 
 
@@ -79,5 +80,4 @@ def test_polls_of_another_queue_do_not_use_up_the_turns(three):
 def test_old_messages_of_a_noisy_tenant_are_received(three):
     queue, gateway = create_queue(three, "noisy")
     old = send_old(three, queue, gateway, MessageGroupId="noisy")
-    send_all(three.endpoints[gateway], queue, map(str, range(BACKLOG)))
     consume(queue, old, NOISY_TURN_RECEIVES, wait=1)

@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from squorum_tests.nodes.node import free_port
+from squorum_tests.nodes.cluster import peers_on_loopback
 from squorum_tests.size import seed, size
 from squorum_tests.waiting import wait_for
 
@@ -24,13 +24,7 @@ def test_it_ends_in_order(make_node):
     run = seed()
     print(f"SQUORUM_SEED={run}")
     chance = random.Random(run)
-    nodes = []
-    for _ in range(AT_ONCE):
-        port = free_port()
-        seeds = f"127.0.0.1:{port},127.0.0.1:{free_port()}"
-        nodes.append(
-            make_node(arguments=("--cluster-listen", f"127.0.0.1:{port}", "--seeds", seeds))
-        )
+    nodes = [make_node(arguments=peers_on_loopback(2)[0]) for _ in range(AT_ONCE)]
     codes = []
     for _ in range(ROUNDS):
         for node in nodes:

@@ -13,6 +13,7 @@ from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.placed import create_queue, through
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.waiting import wait_for
+from squorum_tests.workloads.dead_letters import make
 from squorum_tests.workloads.probe import SendProbe
 from squorum_tests.workloads.service import finding_codes, probing
 
@@ -32,8 +33,7 @@ def test_a_cluster_spans_regions(make_large_cluster, tmp_path, monkeypatch):
     assert cluster.nodes[0].status()["max_round_trip_ms"] == 500
 
     clients = [client.of_service("sqs", it, access_keys.ROOT) for it in cluster.endpoints]
-    attributes = {"FifoQueue": "true", "VisibilityTimeout": "600"}
-    url = clients[0].create_queue(QueueName="far.fifo", Attributes=attributes)["QueueUrl"]
+    url = make(clients[0], "far.fifo", VisibilityTimeout="600").url
     sent = []
 
     def send_through(nodes):

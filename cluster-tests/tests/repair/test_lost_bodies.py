@@ -6,10 +6,9 @@ import time
 import pytest
 
 from squorum_tests.faults import damage
-from squorum_tests.faults.fake_kms import FakeKms
 from squorum_tests.nodes.cluster import output_of
 from squorum_tests.nodes.released import RELEASES
-from squorum_tests.programs.web_endpoint import Response, WebEndpoint
+from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs import bulk
 from squorum_tests.sqs.queue import queue_on
 from squorum_tests.sqs.redrive import redrive_policy
@@ -122,41 +121,39 @@ def test_a_message_without_any_copy_is_dead_lettered_and_stays_named(start_clust
     cluster.wait_until_well()
 
 
-def test_a_lost_notification_of_an_http_subscription_can_be_deleted(make_node):
-    with WebEndpoint() as web:
-        expect_losses(node := make_node(arguments=("--shards", "1")))
-        node.environment["SQUORUM_PUSH_ALLOW"] = f"{web.url}/"
-        node.start()
-        damage.scrub(node)
-        topic = Topic(sns_at(node.endpoint), "news")
-        WebSubscriber(topic, route := web.route("/news")).confirm()
-        route.handler = lambda _: Response(503)
-        ids = [topic.publish(bulk.body_of("", 100_000))["MessageId"] for _ in range(5)]
-        damage.scrub(node)
-        damage.damage(node, damage.in_files([node], ids)[:1])
-        (lost,) = damage.scrub(node, status=1)["damaged_messages"]
-        backlog = lost["queue_arn"]
-        # The other notifications stay private.
-        assert json.loads(output_of(node, "queue", "peek", backlog, "-o", "json"))["messages"] == []
-        output_of(node, "message", "delete", backlog, lost["message_id"], "--include-in-flight")
-        damage.scrub(node)
+def test_a_lost_notification_of_an_http_subscription_can_be_deleted(make_node, web):
+    expect_losses(node := make_node(arguments=("--shards", "1")))
+    node.environment["SQUORUM_PUSH_ALLOW"] = f"{web.url}/"
+    node.start()
+    damage.scrub(node)
+    topic = Topic(sns_at(node.endpoint), "news")
+    WebSubscriber(topic, route := web.route("/news")).confirm()
+    route.handler = lambda _: Response(503)
+    ids = [topic.publish(bulk.body_of("", 100_000))["MessageId"] for _ in range(5)]
+    damage.scrub(node)
+    damage.damage(node, damage.in_files([node], ids)[:1])
+    (lost,) = damage.scrub(node, status=1)["damaged_messages"]
+    backlog = lost["queue_arn"]
+    # The other notifications stay private.
+    assert json.loads(output_of(node, "queue", "peek", backlog, "-o", "json"))["messages"] == []
+    output_of(node, "message", "delete", backlog, lost["message_id"], "--include-in-flight")
+    damage.scrub(node)
 
 
 def is_key_scan_complete(node):
     return node.admin_json("/keys?messages=true")["message_scan"]["is_complete"]
 
 
-def test_a_stub_may_need_any_kms_key(make_node):
-    with FakeKms() as kms:
-        expect_losses(node := kms.configure(make_node(arguments=("--shards", "1"))))
-        node.start()
-        damage.scrub(node)
-        sent = damage.send(queue_on(node, "kept", KmsMasterKeyId="jobs"), MESSAGES)
-        damage.scrub(node)
-        assert is_key_scan_complete(node)
-        damage.damage(node, damage.in_files([node], sent)[:1])
-        wait_for(lambda: not is_key_scan_complete(node))
-        damage.scrub(node, status=1)
+def test_a_stub_may_need_any_kms_key(make_node, kms):
+    expect_losses(node := kms.configure(make_node(arguments=("--shards", "1"))))
+    node.start()
+    damage.scrub(node)
+    sent = damage.send(queue_on(node, "kept", KmsMasterKeyId="jobs"), MESSAGES)
+    damage.scrub(node)
+    assert is_key_scan_complete(node)
+    damage.damage(node, damage.in_files([node], sent)[:1])
+    wait_for(lambda: not is_key_scan_complete(node))
+    damage.scrub(node, status=1)
 
 
 @pytest.mark.released_binary

@@ -113,10 +113,8 @@ def test_a_decommissioned_node_hands_over_the_last_copies(make_large_cluster):
     cluster = make_large_cluster(4, arguments=("--shards", "1"))
     cluster.start()
     cluster.wait_until_settled()
-    shard = cluster.shards_of(
-        (queue := queue_on(cluster.nodes[0], "kept.fifo", FifoQueue="true")).name
-    )
-    leaving, *others = cluster.with_replica(*shard)
+    queue = queue_on(cluster.nodes[0], "kept.fifo")
+    leaving, *others = cluster.with_replica(*cluster.shards_of(queue.name))
     sent = damage.send(queue, MESSAGES)
     damage.scrub(cluster.nodes[0])
     ids = damage.in_files([cluster.nodes[index] for index in (leaving, *others)], sent)[:100]
