@@ -7,7 +7,7 @@ import os
 import struct
 from pathlib import Path
 
-from squorum_tests.faults.preloaded import library
+from squorum_tests.faults.preloaded import library, write_in_place
 
 SOURCE = Path(__file__).with_suffix(".c")
 
@@ -35,9 +35,4 @@ class BadSector:
         self._write(0, 0)
 
     def _write(self, device: int, inode: int) -> None:
-        """In place: the node has the file mapped."""
-        descriptor = os.open(self._place, os.O_WRONLY | os.O_CREAT, 0o644)
-        try:
-            os.pwrite(descriptor, struct.pack("=QQ", device, inode), 0)
-        finally:
-            os.close(descriptor)
+        write_in_place(self._place, struct.pack("=QQ", device, inode))

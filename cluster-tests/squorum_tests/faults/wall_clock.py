@@ -4,11 +4,10 @@ A small library is compiled and preloaded into the node's process (`wall_clock.c
 machine sees it.
 """
 
-import os
 import struct
 from pathlib import Path
 
-from squorum_tests.faults.preloaded import library
+from squorum_tests.faults.preloaded import library, write_in_place
 from squorum_tests.nodes.node import Node
 
 SOURCE = Path(__file__).with_suffix(".c")
@@ -38,13 +37,8 @@ class WallClock:
         self._write()
 
     def _write(self) -> None:
-        """In place: the node has the file mapped."""
         nanoseconds = (self._ahead_seconds * NANOSECONDS, self._slept_seconds * NANOSECONDS)
-        descriptor = os.open(self._file, os.O_WRONLY | os.O_CREAT, 0o644)
-        try:
-            os.pwrite(descriptor, struct.pack("=qq", *map(int, nanoseconds)), 0)
-        finally:
-            os.close(descriptor)
+        write_in_place(self._file, struct.pack("=qq", *map(int, nanoseconds)))
 
 
 def restart_later(node: Node, seconds: float) -> None:
