@@ -4,11 +4,11 @@ import base64
 import contextlib
 import select
 import socket
-import threading
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import urlsplit
+
+from squorum_tests.machines.http_server import QuietHandler, serving
 
 USER_AND_PASSWORD = "ana:p%40ss"
 AUTHORIZATION = f"Basic {base64.b64encode(b'ana:p@ss').decode()}"
@@ -25,7 +25,7 @@ class Proxy:
 def forward_proxy(*ports: int) -> Iterator[Proxy]:
     proxy = Proxy()
 
-    class Handler(BaseHTTPRequestHandler):
+    class Handler(QuietHandler):
         # The rest of a request must stay in the socket, from which it is relayed.
         rbufsize = 0
 
@@ -49,16 +49,9 @@ def forward_proxy(*ports: int) -> Iterator[Proxy]:
 
         do_CONNECT = do_GET = do_PUT = do_POST = do_DELETE = forward
 
-        def log_message(self, *_arguments: object) -> None:
-            pass
-
-    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as listener:
-        proxy.url = f"http://{USER_AND_PASSWORD}@127.0.0.1:{listener.server_port}"
-        threading.Thread(target=listener.serve_forever, args=(0.01,), daemon=True).start()
-        try:
-            yield proxy
-        finally:
-            listener.shutdown()
+    with serving(Handler) as port:
+        proxy.url = f"http://{USER_AND_PASSWORD}@127.0.0.1:{port}"
+        yield proxy
 
 
 def relay(first: socket.socket, second: socket.socket) -> None:

@@ -6,7 +6,6 @@ import pytest
 
 from squorum_tests.nodes.node import Node
 from squorum_tests.programs.function import Function, write_configuration
-from squorum_tests.programs.web_endpoint import WebEndpoint
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
 from squorum_tests.workloads.neighbors import Tenant
 
@@ -28,12 +27,6 @@ def start(start_cluster, request):
         return node, Tenant(node, ROOT), Tenant(node, root_of(OTHER_ACCOUNTS[0]))
 
     return start
-
-
-@pytest.fixture
-def web():
-    with WebEndpoint() as endpoint:
-        yield endpoint
 
 
 @pytest.fixture
