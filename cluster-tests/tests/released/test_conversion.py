@@ -261,6 +261,11 @@ def test_node_exits_beside_a_release_and_leaves_its_data_usable(cluster, release
     assert any(peer_address(it) in error for it in others), error
 
     start([node], release)
+    if name == "replacing":
+        # The release accepts no sends before it has read the clocks of three of the four members.
+        others.append(cluster.nodes[-1])
+        start(others[-1:], release)
+        wait_until_voters(node, {it.status()["this_node"] for it in cluster.nodes})
     # Every quorum then includes the node.
     if len(others) > 1:
         others[0].kill()

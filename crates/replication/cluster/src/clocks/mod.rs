@@ -1,5 +1,5 @@
-//! Derives a cluster-wide wall clock time from the clocks of all members. In a cluster with a
-//! placement, only the voters of the metadata group count, because every node polls them constantly.
+//! Derives a cluster-wide wall clock time from the clocks of the voters of the metadata group,
+//! which every node polls constantly.
 //!
 //! Each member's wall clock is stored as an offset from this machine's monotonic clock, measured
 //! when the member last responded. This has two advantages. A jump in the local wall clock does not
