@@ -193,7 +193,9 @@ def test_a_name_that_changes_its_address_never_reaches_a_member(make_node):
         ChangingNameServer(NAME, [first.host]) as names,
     ):
         origin = f"http://{NAME}:{port}"
-        node.arguments, node.under = ("--push-allow", origin), names.enter
+        # Without --allowed-hosts, the node would reject the request even if it were sent.
+        node.arguments = ("--push-allow", origin, "--allowed-hosts", NAME)
+        node.under = names.enter
         node.start()
         topic, dead = Topic(sns_at(node.endpoint), "t"), queue_at(node.endpoint, "dead")
         topic.may_send_to(dead)
