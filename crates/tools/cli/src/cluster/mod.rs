@@ -129,7 +129,7 @@ pub(crate) fn run(arguments: &ClusterArguments) -> ExitCode {
 
 /// Parses the state of rebalancing. Version 0.4.0 reports a null factor if it has none.
 fn parse(document: Value) -> Result<RebalanceStatus, RequestError> {
-    if document["replication_factor"].is_null() {
+    if document.get("replication_factor") == Some(&Value::Null) {
         return Err(RequestError::other(
             "the cluster has no replication factor, so every node stores every shard and nothing \
              is rebalanced; upgrade it, or run `squorum cluster set --replication-factor 3`",
@@ -145,14 +145,18 @@ impl ClusterArguments {
 
     fn set(&self, arguments: &SetArguments) -> Result<String, RequestError> {
         let replication_factor = arguments.replication_factor;
-        let path = format!("/rebalance?replication-factor={replication_factor}");
+        let admin = self.connection.admin()?;
         if arguments.dry_run {
+            let path = format!("/rebalance?replication-factor={replication_factor}");
+            let mut forecast: Value = admin.get(&path, TIMEOUT)?;
+            if let Some(factor @ Value::Null) = forecast.get_mut("replication_factor") {
+                *factor = replication_factor.into();
+            }
             let format = |it: &RebalanceStatus, names: &NodeNames| {
                 report::dry_run(it, names, replication_factor)
             };
-            return self.show(&self.fetch(&path)?, format);
+            return self.show(&parse(forecast)?, format);
         }
-        let admin = self.connection.admin()?;
         let before: Value = admin.get("/rebalance", TIMEOUT)?;
         let members = before["nodes"].as_array().map_or(0, Vec::len) as u32;
         let factor = before["replication_factor"].as_u64();
