@@ -60,8 +60,8 @@ fn alone(input: &StatusInput<'_>) -> Option<Finding> {
              directory. This node already had data when it started, so it has remained a \
              single-node cluster, and its data is not replicated.",
             format!(
-                "To grow this cluster, run `squorum node add` for each of {}, once it has \
-                 started with the same seeds and no data. If the \
+                "To grow this cluster, start {} with the same seeds and no data, and then run \
+                 `squorum node add` for each of them. If the \
                  seeds already form a cluster that this node should join, stop this node, \
                  move its data directory aside and restart it. If you want a single-node \
                  cluster, remove the seeds from this node's configuration.",
@@ -81,8 +81,8 @@ fn two_members(input: &StatusInput<'_>) -> Option<Finding> {
             "a cluster with two members cannot tolerate any failure",
             "Both members are needed to form a majority, so the cluster becomes \
              unavailable if either one stops.",
-            "Run `squorum node add` for a third node, once it has started with the same seeds \
-             and no data.",
+            "Start a third node with the same seeds and no data, and then add it with \
+             `squorum node add`.",
         )
     })
 }

@@ -132,7 +132,7 @@ fn parse(document: Value) -> Result<RebalanceStatus, RequestError> {
     if document.get("replication_factor") == Some(&Value::Null) {
         return Err(RequestError::other(
             "the cluster has no replication factor, so every node stores every shard and nothing \
-             is rebalanced; upgrade it, or run `squorum cluster set --replication-factor 3`",
+             is rebalanced; upgrade it, or set a factor with `squorum cluster set`",
         ));
     }
     serde_json::from_value(document).map_err(RequestError::other)
