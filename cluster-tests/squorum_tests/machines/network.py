@@ -226,8 +226,10 @@ def remove_leftovers() -> None:
         fields = name.split("-")
         if fields[0] != PREFIX or len(fields) != 4 or Path(f"/proc/{fields[1]}").exists():
             continue
-        for pid in run("ip", "netns", "pids", name).split():
-            subprocess.run(["kill", "-KILL", pid], capture_output=True)
-        run("ip", "netns", "del", name)
+        # A parallel worker may remove the same namespace first.
+        with contextlib.suppress(AssertionError):
+            for pid in run("ip", "netns", "pids", name).split():
+                subprocess.run(["kill", "-KILL", pid], capture_output=True)
+            run("ip", "netns", "del", name)
         if fields[3] == "switch":
             subprocess.run(["ip", "link", "del", f"squ{fields[2]}"], capture_output=True)

@@ -96,5 +96,5 @@ def test_an_upgraded_cluster_is_backed_up(repository, restore, make_node, tmp_pa
             source.finish_upgrade()
         report = repository.create(source.nodes[0])
         source.stop()
-    assert is_finished or "the upgrade has not been finished" in report["warning"]
+    assert report["warning"] is None
     check_plain(restore(source.manifest, report["backup"], MONTH_SECONDS))

@@ -48,6 +48,13 @@ def clocks(make_cluster):
     return start
 
 
+def wait_until_leading_nothing(cluster, index: int) -> None:
+    """The balancer moves leadership away from a node whose clock is wrong."""
+    node = cluster.nodes[index]
+    name = node.status()["this_node"]
+    wait_for(lambda: not {None, name} & {it.get("leader") for it in node.status()["groups"]})
+
+
 def test_a_node_that_was_behind_is_set_right(clocks, figures):
     cluster, (behind, _, _) = clocks(-20, 0, 0)
     assert_seconds_last(cluster, figures, 0, 1, 2)
@@ -58,8 +65,7 @@ def test_a_node_that_was_behind_is_set_right(clocks, figures):
 
 def test_a_leader_that_is_an_hour_ahead_dies(clocks, figures):
     cluster, _ = clocks(HOUR, 0, 0)
-    ahead = cluster.nodes[0].status()["this_node"]
-    wait_for(lambda: ahead not in {it["leader"] for it in cluster.nodes[1].status()["groups"]})
+    wait_until_leading_nothing(cluster, 0)
     assert_seconds_last(cluster, figures, 0, 1, 2)
     cluster.kill(0)
     assert_seconds_last(cluster, figures, 1, 2)
@@ -140,7 +146,10 @@ def test_timers_and_sessions_expire_while_the_majority_is_down_for_hours(clocks)
 def test_a_minute_with_a_wrong_clock(clocks, figures, ahead_seconds, steps, dead):
     """While it lasts all that counts time is used again and again; in the middle the leaders change."""
     cluster, (stepping, *_) = clocks(*ahead_seconds)
-    wait_for(cluster.is_balanced)
+    if wrong := [index for index, seconds in enumerate(ahead_seconds) if seconds]:
+        wait_until_leading_nothing(cluster, *wrong)
+    else:
+        wait_for(cluster.is_balanced)
     cluster.kill(*dead)
     alive = [index for index in range(3) if index not in dead]
     with stepped(stepping, steps):
