@@ -77,7 +77,7 @@ def start_function(
 ) -> subprocess.Popen:
     """Starts the handler. On AWS, Lambda and an event source mapping would take this role."""
     command = [
-        *(arguments.squorum, "function", "run", "--queue", photos_url),
+        *(arguments.squorum, "function", "run", "--queue", photos_url.rpartition("/")[2]),
         *("--concurrency", str(PROCESSES), "--timeout", str(FUNCTION_TIMEOUT_SECONDS)),
         *("--batch-size", "2"),
         *(("--endpoint-url", arguments.nodes) if arguments.nodes else ()),
