@@ -41,10 +41,12 @@ def test_requests_are_signed_and_need_only_the_documented_actions(serve, host):
 def test_processing_continues_while_each_node_is_down_in_turn(host, make_local_cluster):
     cluster = make_local_cluster()
     cluster.start()
-    create_queue(client.sqs_of_users(cluster.endpoints[0]), "jobs", VisibilityTimeout=1)
+    url = create_queue(client.sqs_of_users(cluster.endpoints[1]), "jobs", VisibilityTimeout=1).url
     flags = ("--endpoint-url", ",".join(cluster.endpoints), "--timeout", "3")
-    runner = host(function_run("jobs", python(), *flags), cluster.endpoints[0])
+    cluster.kill(0)
+    runner = host(function_run(url, python(), *flags), cluster.endpoints[0])
     runner.wait_until(lambda: "starting the function" in runner.log)
+    cluster.start_node(0)
     for index in range(len(cluster.nodes)):
         cluster.kill(index)
         sqs = client.sqs_of_users(cluster.endpoints[index - 1])

@@ -137,8 +137,12 @@ impl ConnectionArguments {
         let Some(origin) = &reference.origin else {
             return Ok(());
         };
-        let cluster = self.endpoint().or_else(|_| self.address())?;
-        probe::check_origin(origin, &cluster, &self.tls())
+        let check = |node: &Address| probe::check_origin(origin, node, &self.tls());
+        let Ok([first, others @ ..]) = self.locate(Port::Sqs) else {
+            return check(&self.address()?);
+        };
+        // The first of several nodes may be down.
+        check(first).or_else(|error| others.iter().find_map(|it| check(it).ok()).ok_or(error))
     }
 
     /// Returns words such as "the cluster 3f9a1c07b2d4 at http://localhost:9325".
