@@ -241,11 +241,14 @@ fn node_status(
     }
 }
 
+/// The list of observed nodes is updated separately from the membership, so it can include a node
+/// that has just been removed or admitted.
 fn membership_status(membership: &ClusterMembership, node: NodeId) -> MembershipStatus {
     match membership.member(node).map(|member| member.state) {
-        Some(MemberState::Admitted | MemberState::Joining) => MembershipStatus::Joining,
+        None if membership.is_removed(node) => MembershipStatus::Leaving,
+        None | Some(MemberState::Admitted | MemberState::Joining) => MembershipStatus::Joining,
         Some(MemberState::Leaving) => MembershipStatus::Leaving,
-        Some(MemberState::Active) | None => MembershipStatus::Active,
+        Some(MemberState::Active) => MembershipStatus::Active,
     }
 }
 

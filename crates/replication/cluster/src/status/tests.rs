@@ -538,6 +538,16 @@ fn a_joining_member_is_informational_and_not_counted() {
 }
 
 #[test]
+fn a_node_outside_the_membership_is_never_active() {
+    let mut scenario = Scenario::new();
+    scenario.membership.members.pop();
+    let listed = |scenario: &Scenario| scenario.status().nodes[2].membership;
+    assert_eq!(listed(&scenario), MembershipStatus::Joining);
+    scenario.membership.removed.extend([NodeId(3)]);
+    assert_eq!(listed(&scenario), MembershipStatus::Leaving);
+}
+
+#[test]
 fn a_starting_node_reports_what_it_is_waiting_for() {
     let status = ClusterStatus::waiting(Some("waiting for seed c:9326: refused".to_owned()));
     assert_eq!(status.health, ClusterHealth::NoQuorum);
