@@ -81,7 +81,7 @@ test-tools: ## install the programs that `make test-system` needs, without runni
 	@scripts/install-clients
 
 .PHONY: test-long
-test-long: ## run every test suite at full size and with every client, which takes hours (AREA=disks runs one area)
+test-long: ## run every test suite at full size and with every client, which takes over a day (AREA=disks runs one area)
 	@python3 scripts/tiers long $(AREA)
 
 .PHONY: test-clients
