@@ -55,13 +55,7 @@ impl Node {
 
     /// Returns whether the node is ready to serve reads and writes and, if it is not, the reason.
     pub fn health(&self) -> Health {
-        let Node {
-            members,
-            gateway,
-            log,
-            ..
-        } = self;
-        let log = log.health();
+        let (members, log) = (&self.members, self.log.health());
         if let Some(error) = log.failure {
             return Health::not_ready(error.to_string());
         }
@@ -76,11 +70,11 @@ impl Node {
         // The node remains ready if the state store runs out of disk space, because changes that
         // cannot be flushed are kept in memory. Load balancers must keep sending consumers to this
         // node in that situation.
-        let failure = gateway.groups.store.failure();
+        let failure = self.store.failure();
         if let Some(error) = failure.filter(|it| !it.is_no_space()) {
             return Health::not_ready(format!("could not write to the state store: {error}"));
         }
-        if *gateway.dispatch.draining.borrow() {
+        if self.gateway.is_draining() {
             return Health::not_ready("the node is shutting down".to_owned());
         }
         let membership = members.membership.get();
@@ -98,10 +92,10 @@ impl Node {
                 .unwrap_or_else(|| "this node cannot reach a majority of the cluster".to_owned());
             return Health::not_ready(reason);
         }
-        if gateway.groups.meta.fence.is_closed() {
+        if self.meta.fence.is_closed() {
             return Health::not_ready(RestoreFence::REASON.to_owned());
         }
-        if let Some(reason) = gateway.encryptor.master_key_problem() {
+        if let Some(reason) = self.encryptor.master_key_problem() {
             return Health::not_ready(reason);
         }
         let mut health = self.leader_health();
@@ -117,14 +111,13 @@ impl Node {
     }
 
     fn leader_health(&self) -> Health {
-        let groups = &self.gateway.groups;
-        if let Some(problem) = self.leader_problem(&groups.meta.group) {
+        if let Some(problem) = self.leader_problem(&self.meta.group) {
             return Health::no_leader(format!("the metadata group {problem}"));
         }
         // If a shard without a leader affects only its own partitions, sending clients to another
         // node would not help them.
-        if self.members.membership.get().is_fully_replicated() {
-            let open = groups.shards.iter().filter(|shard| shard.is_open());
+        if self.membership.get().is_fully_replicated() {
+            let open = self.shards.iter().filter(|shard| shard.is_open());
             for shard in open.filter_map(|shard| shard.current_replica()) {
                 if let Some(problem) = self.leader_problem(&shard.group) {
                     return Health::no_leader(format!("{} {problem}", shard.group.id()));
@@ -147,7 +140,7 @@ impl Node {
     /// Describes why `group` cannot serve requests. If this node is the leader, it only counts once
     /// it is ready to serve them.
     fn leader_problem(&self, group: &RaftGroup) -> Option<&'static str> {
-        let (leadership, view) = (group.leadership(), &self.members.view);
+        let (leadership, view) = (group.leadership(), &self.view);
         let is_stalled = match leadership.leader {
             // After a restart, a replica remembers its last leader, which may no longer be running.
             Some(leader) if view.last_seen(leader).is_none() => return Some("has no leader"),
@@ -164,28 +157,25 @@ impl Node {
 
     /// Describes a group whose leader is behind a cut link, and has not handed over.
     fn unreachable_leader(&self) -> Option<String> {
-        let (cut, groups) = (
-            self.members.view.fitness()?.cut_members,
-            &self.gateway.groups,
-        );
-        let meta = (GroupId::META, groups.meta.group.leadership().leader);
-        let shards = groups
+        let cut = self.view.fitness()?.cut_members;
+        let meta = (GroupId::META, self.meta.group.leadership().leader);
+        let shards = self
             .shards
             .iter()
             .map(|shard| (shard.group_id(), shard.leadership().leader));
         let mut leaders = std::iter::once(meta).chain(shards);
         let (group, _) = leaders.find(|(_, leader)| leader.is_some_and(|it| cut.contains(&it)))?;
         // Without a replica or requests, this node would never learn of a new leader.
-        groups.shards.iter().for_each(|shard| shard.search_leader());
+        self.shards.iter().for_each(|shard| shard.search_leader());
         Some(format!("this node cannot reach the leader of {group}"))
     }
 
     /// Describes why requests fail on this node although the cluster may be serving others.
     pub fn service_problem(&self) -> Option<String> {
-        if self.gateway.records.outdated_for() >= self.members.view.limits().stall() {
+        if self.records.outdated_for() >= self.view.limits().stall() {
             return Some("this node's copy of the cluster metadata is out of date".to_owned());
         }
-        let mut shards = self.gateway.groups.shards.iter();
+        let mut shards = self.shards.iter();
         let group = shards.find(|shard| shard.is_unanswered())?.group_id();
         Some(format!(
             "the leader of {group} does not respond to this node's requests"

@@ -12,5 +12,5 @@ mod workers;
 
 pub use self::ballast::Ballast;
 pub use self::health::Health;
-pub use self::node::{Node, NodeParts, Removal};
+pub use self::node::{Node, NodeParts};
 pub use self::workers::{changed_zones, observe, require_peer_tls};

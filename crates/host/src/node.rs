@@ -1,7 +1,13 @@
 //! A running node.
 
 use std::fmt;
-use std::sync::Arc;
+use std::ops::Deref;
+use std::sync::{Arc, OnceLock, Weak};
+
+use squorum_cluster::tasks::Tasks;
+use squorum_cluster::{ClusterView, MembershipWatch};
+use squorum_node::replicas::GroupParts;
+use squorum_node::{CheckpointOptions, Departure, Management, Subsystems};
 use std::time::Duration;
 
 use futures::stream::BoxStream;
@@ -15,8 +21,6 @@ use squorum_node::options::RebalanceOptions;
 use squorum_peer::{BoxedIo, Dialer, PeerTls};
 use squorum_store::StateStore;
 use squorum_types::{Clock, Entropy, FEATURE_LEVEL_MIN, GroupId, NodeId};
-use tokio::sync::watch;
-use tokio::task::JoinSet;
 
 use crate::workers::{Successors, transfer_all_leaderships};
 
@@ -38,35 +42,57 @@ pub struct NodeParts {
     pub on_fatal: Arc<dyn Fn(String) + Send + Sync>,
 }
 
-/// The circumstances in which a node was removed from its cluster.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Removal {
-    /// The node was removed while it was running.
-    WhileRunning,
-    /// The node was removed while it was offline.
-    WhileOffline,
-}
-
-/// A running node.
+/// A running node. It dereferences to its [`Subsystems`].
+///
+/// Its background tasks keep it alive until [`shutdown`](Self::shutdown) is called or the runtime is
+/// dropped.
 pub struct Node {
     pub members: ClusterPeers,
-    pub(crate) gateway: Arc<Gateway>,
-    pub log: Log,
-    pub transport: Arc<RaftTransport>,
+    pub tasks: Tasks,
     /// The highest feature level that this binary supports.
     pub feature_level: u32,
     pub rebalance: RebalanceOptions,
     /// Whether the node accepts connections from other nodes. A node without seeds does not.
     pub has_peer_port: bool,
     pub peer_tls: Option<PeerTls>,
-    pub(crate) stop: watch::Sender<bool>,
-    pub(crate) tasks: tokio::sync::Mutex<JoinSet<()>>,
+    pub(crate) subsystems: Arc<Subsystems>,
+    pub(crate) gateway: Arc<Gateway>,
+    pub(crate) parts: GroupParts,
+    pub(crate) checkpoint_options: CheckpointOptions,
+    pub(crate) management: Arc<dyn Management>,
+    pub(crate) on_fatal: Arc<dyn Fn(String) + Send + Sync>,
+}
+
+/// Gives the components that are created early access to the node once it has started.
+#[derive(Clone, Default)]
+pub(crate) struct StartedNode(Arc<OnceLock<Weak<Node>>>);
+
+impl StartedNode {
+    pub(crate) fn set(&self, node: &Arc<Node>) {
+        self.0.get_or_init(|| Arc::downgrade(node));
+    }
+
+    pub(crate) fn get(&self) -> Option<Arc<Node>> {
+        self.0.get()?.upgrade()
+    }
+}
+
+impl Deref for Node {
+    type Target = Subsystems;
+
+    fn deref(&self) -> &Subsystems {
+        &self.subsystems
+    }
 }
 
 impl Node {
     /// Returns the gateway, which executes client requests.
     pub fn gateway(&self) -> &Arc<Gateway> {
         &self.gateway
+    }
+
+    pub fn transport(&self) -> &Arc<RaftTransport> {
+        &self.parts.transport
     }
 
     /// Waits until the shards of a new or converted cluster accept commands.
@@ -85,8 +111,8 @@ impl Node {
     /// Returns a shard that does not accept commands yet. The replicas of a node in standby do not
     /// advance, so such a node leaves it to the leaders to reject early commands.
     pub(crate) fn unconverted_shard(&self) -> Option<GroupId> {
-        let shard = self.gateway.groups.shards.unconverted()?;
-        (!self.gateway.disks.standby.is_on()).then(|| shard.group_id())
+        let shard = self.shards.unconverted()?;
+        (!self.disks.standby.is_on()).then(|| shard.group_id())
     }
 
     /// Returns the cluster's authentication state according to the local replica.
@@ -100,27 +126,16 @@ impl Node {
 
     /// Waits until another member reports that this node has been removed from the cluster. The
     /// cluster ignores the node from then on.
-    pub async fn removed(&self) -> Removal {
-        self.members.view.wait_until_removed().await;
-        if self.members.view.has_reached_any_peer() {
-            Removal::WhileRunning
-        } else {
-            Removal::WhileOffline
-        }
+    pub async fn removed(&self) -> Departure {
+        departure(&self.view, &self.membership).await
     }
 
     /// Waits until the node should give up its damaged state store, and returns the damage. The other
     /// members can then rebuild the node, and none of them needs its data.
     pub async fn must_rebuild(&self) -> String {
-        let mut rebuild = self.gateway.damage.rebuild.subscribe();
+        let mut rebuild = self.damage.rebuild.subscribe();
         let reason = rebuild.wait_for(Option::is_some).await;
         reason.ok().and_then(|it| it.clone()).unwrap_or_default()
-    }
-
-    /// Returns `true` if this node has seen all of its shards move to other members.
-    pub fn is_drained(&self) -> bool {
-        let members = &self.members;
-        members.membership.get().is_drained(members.node_id())
     }
 
     /// Waits until this node has fully replaced the member `lost`. At that point the old
@@ -142,15 +157,8 @@ impl Node {
     ///
     /// Call this before [`shutdown`](Self::shutdown).
     pub async fn transfer_leadership(&self) {
-        let gateway = &self.gateway;
-        gateway.dispatch.draining.send_replace(true);
-        transfer_all_leaderships(
-            &gateway.groups.meta,
-            &gateway.groups.shards,
-            &gateway.cluster.view,
-            Successors::Any,
-        )
-        .await;
+        self.gateway.drain();
+        transfer_all_leaderships(self, Successors::Any).await;
     }
 
     /// Settles the open receives. Then stops the background tasks, the shards, and finally the
@@ -158,17 +166,21 @@ impl Node {
     ///
     /// Acknowledged writes are durable even if this method is never called.
     pub async fn shutdown(&self) {
-        self.gateway.groups.shards.settle_receives().await;
-        // Sending fails only if there are no receivers, in which case all tasks have already
-        // stopped.
-        let _ = self.stop.send(true);
-        let mut tasks = self.tasks.lock().await;
-        while tasks.join_next().await.is_some() {}
-        let groups = &self.gateway.groups;
-        for replica in groups.shards.replicas() {
+        self.shards.settle_receives().await;
+        self.tasks.stop().await;
+        for replica in self.shards.replicas() {
             replica.stop().await;
         }
-        groups.meta.group.shutdown().await;
+        self.meta.group.shutdown().await;
+    }
+}
+
+/// Waits until another member reports that this node has been removed from the cluster.
+pub(crate) async fn departure(view: &ClusterView, membership: &MembershipWatch) -> Departure {
+    view.wait_until_removed().await;
+    Departure {
+        was_running: view.has_reached_any_peer(),
+        is_drained: membership.get().is_drained(view.node()),
     }
 }
 
@@ -181,7 +193,7 @@ impl fmt::Debug for NodeParts {
 impl fmt::Debug for Node {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Node")
-            .field("cluster", &self.gateway.cluster.id)
+            .field("cluster", &self.cluster_id)
             .finish_non_exhaustive()
     }
 }

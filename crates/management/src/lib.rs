@@ -70,27 +70,25 @@ impl ManagedNode {
         Box::pin(async move {
             let service = Arc::new(ManagementService::default());
             let node = Node::start(options, parts, service.clone(), progress).await?;
-            let node = Arc::new(ManagedNode::new(Arc::new(node)));
+            let node = Arc::new(ManagedNode::new(node));
             service.node.get_or_init(|| Arc::downgrade(&node));
             Ok(node)
         })
     }
 
     fn new(node: Arc<Node>) -> ManagedNode {
-        let monitor = Arc::new(Monitor::new(Arc::clone(node.gateway())));
+        let monitor = Arc::new(Monitor::new(Arc::clone(&node)));
         let administration = Arc::new(Administration {
             node: Arc::clone(&node),
-            gateway: Arc::clone(node.gateway()),
             resource_scan: administration::ResourceScan::default(),
         });
         ManagedNode {
             backups: Backups::new(Arc::clone(&node), Arc::clone(&monitor)),
             inspector: Inspector {
-                gateway: Arc::clone(node.gateway()),
+                node: Arc::clone(&node),
             },
             observer: Observer {
                 node: Arc::clone(&node),
-                gateway: Arc::clone(node.gateway()),
                 administration: Arc::clone(&administration),
                 monitor: Arc::clone(&monitor),
             },

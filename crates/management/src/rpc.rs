@@ -186,7 +186,7 @@ impl Management for ManagementService {
         let page = node
             .backups
             .snapshots
-            .list_chunks(node.gateway(), request.into_inner());
+            .list_chunks(&node, request.into_inner());
         Ok(Response::new(page.await))
     }
 
@@ -223,7 +223,7 @@ impl Management for ManagementService {
         &self,
         _request: Request<ReadRefusalsRequest>,
     ) -> Result<Response<ReadRefusalsResponse>, Status> {
-        let denials = self.node()?.gateway().activity.denials.read().into_iter();
+        let denials = self.node()?.denials.read().into_iter();
         Ok(Response::new(ReadRefusalsResponse {
             denials: denials.map(denials::message).collect(),
         }))

@@ -20,13 +20,20 @@ pub enum NodeError {
     Initialize(#[from] InitializeError),
     #[error(transparent)]
     Bootstrap(#[from] BootstrapError),
-    #[error(
-        "this node was removed from the cluster and cannot rejoin with its old ID; to \
-         rejoin as a new node, empty its data directory and restart"
-    )]
-    Removed,
+    #[error("this node was removed from the cluster while it was starting")]
+    Removed(Departure),
     #[error("could not bootstrap the metadata group: {reason}")]
     MetaNotBootstrapped { reason: String },
+}
+
+/// The circumstances in which a node was removed from its cluster.
+#[derive(Clone, Copy, Debug)]
+pub struct Departure {
+    /// Whether this process had reached another member. Otherwise, the node was removed while it was
+    /// offline.
+    pub was_running: bool,
+    /// Whether this node has seen all of its shards move to other members.
+    pub is_drained: bool,
 }
 
 pub fn unavailable(reason: &'static str) -> ServiceError {

@@ -49,6 +49,7 @@ pub mod requests;
 pub mod restore_fence;
 pub mod routing;
 pub mod shards;
+mod subsystems;
 #[doc(hidden)]
 pub mod testing;
 pub mod traffic;
@@ -68,11 +69,12 @@ pub use squorum_queue::Discards;
 
 pub use self::encryption::KmsOptions;
 pub use self::entropy::SystemEntropy;
-pub use self::error::NodeError;
+pub use self::error::{Departure, NodeError};
 pub use self::metrics::{AdmissionObservation, CommandCounts};
 pub use self::operations::{Gateway, Management};
 pub use self::options::{BootstrapKeys, CheckpointOptions, NodeOptions, RebalanceOptions};
 pub use self::quotas::{QuotaObservation, QuotaOptions};
 pub use self::records::{has_root_keys, is_bootstrapped, requires_peer_tls};
 pub use self::restore_fence::RestoreFence;
+pub use self::subsystems::{Groups, Subsystems};
 pub use self::traffic::{Client, LastCall, QueueCounters, QueueCounts, QueueTraffic, RecentCalls};

@@ -38,7 +38,9 @@ use crate::failure::{self, REQUEST_THREADS, fatal};
 use crate::links::Links;
 use crate::open_files::OpenFiles;
 use crate::root_keys::RootKeys;
-use crate::shutdown::{report_exit, stopped, transfer_leadership_on_stop, watch_signals};
+use crate::shutdown::{
+    report_exit, report_failed_start, stopped, transfer_leadership_on_stop, watch_signals,
+};
 use crate::{audit, file_system, master_keys, output, push, sandbox, storage, tls};
 
 /// Maximum time to wait for a runtime to shut down. Tasks that are still running are cancelled.
@@ -152,7 +154,10 @@ async fn serve(
     let start = start(configuration.clone(), dialer, root_keys, owner, progress);
     let mut start = raft.spawn(start);
     let (node, log, store) = tokio::select! {
-        started = &mut start => started??,
+        started = &mut start => match started? {
+            Ok(started) => started,
+            Err(error) => return report_failed_start(error, directory.path()),
+        },
         () = stopped(stop.clone()) => {
             start.abort();
             tracing::info!("stopped before the node had finished starting");
@@ -222,7 +227,7 @@ fn open_pipeline(
     node_id: NodeId,
 ) -> anyhow::Result<Arc<Pipeline>> {
     let audit = audit::open(configuration, node_id)?;
-    let pipeline = Pipeline::new(Arc::clone(node.gateway().local_denials()), audit);
+    let pipeline = Pipeline::new(Arc::clone(&node.denials), audit);
     Ok(Arc::new(pipeline.with_options(options)))
 }
 

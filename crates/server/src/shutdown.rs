@@ -6,8 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sd_notify::NotifyState;
-use squorum_host::Removal;
+use squorum_cli::kubernetes::record_removal;
 use squorum_management::{AdministrationError, ManagedNode, StopAnswer, StopMode};
+use squorum_node::{Departure, NodeError};
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{oneshot, watch};
@@ -17,13 +18,6 @@ use crate::banner::notify_systemd;
 use crate::output;
 
 const PERMIT_RETRY_PAUSE: Duration = Duration::from_millis(500);
-
-/// The circumstances in which a node was removed from the cluster.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Departure {
-    removal: Removal,
-    is_drained: bool,
-}
 
 /// Installs the signal handlers. The returned value becomes `true` on the first SIGTERM or SIGINT.
 pub(crate) fn watch_signals() -> anyhow::Result<watch::Receiver<bool>> {
@@ -74,22 +68,14 @@ pub(crate) fn transfer_leadership_on_stop(
             () = stopped(stop) => None,
             expulsion = node.removed() => Some(expulsion),
         };
-        let reason = match expulsion {
-            None => "received a shutdown signal",
-            Some(Removal::WhileRunning) => "this node has left the cluster",
-            Some(Removal::WhileOffline) => "this node was removed from the cluster",
-        };
-        tracing::info!("stopping: {reason}");
         if expulsion.is_none() {
+            tracing::info!("stopping: received a shutdown signal");
             if !stop_wait.is_zero() {
                 wait_for_permit(&node, stop_wait).await;
             }
             node.transfer_leadership().await;
         }
-        expulsion.map(|removal| Departure {
-            removal,
-            is_drained: node.is_drained(),
-        })
+        expulsion.inspect(log_departure)
     });
     let transferred = async move {
         let _ = sender.send(transfer.await.ok().flatten());
@@ -140,27 +126,38 @@ pub(crate) fn report_exit(
     departure: Option<Departure>,
     data_directory: &Path,
 ) -> anyhow::Result<()> {
-    let Some(Departure {
-        removal,
-        is_drained,
-    }) = departure
-    else {
+    let Some(departure) = departure else {
         return Ok(());
     };
-    if let Err(error) = squorum_cli::kubernetes::record_removal(data_directory, is_drained) {
+    if let Err(error) = record_removal(data_directory, departure.is_drained) {
         tracing::warn!(%error, "cannot record the removal in {}", data_directory.display());
     }
-    match removal {
-        Removal::WhileRunning => {
-            output::print(
-                "This node has left the cluster. You can now delete its data directory.\n",
-            );
-            Ok(())
-        }
-        Removal::WhileOffline => anyhow::bail!(
-            "this node was removed from the cluster while it was unreachable and cannot \
-             rejoin with its old ID; to rejoin as a new node, empty {} and restart",
-            data_directory.display()
-        ),
+    anyhow::ensure!(
+        departure.was_running,
+        "this node was removed from the cluster while it was unreachable and cannot rejoin with \
+         its old ID; to rejoin as a new node, empty {} and restart",
+        data_directory.display()
+    );
+    output::print("This node has left the cluster. You can now delete its data directory.\n");
+    Ok(())
+}
+
+/// Returns `error`, unless it only means that a drain has ended before the node finished starting.
+pub(crate) fn report_failed_start(
+    error: anyhow::Error,
+    data_directory: &Path,
+) -> anyhow::Result<()> {
+    let Some(NodeError::Removed(departure)) = error.downcast_ref() else {
+        return Err(error);
+    };
+    log_departure(departure);
+    report_exit(Some(*departure), data_directory)
+}
+
+fn log_departure(departure: &Departure) {
+    if departure.was_running {
+        tracing::info!("stopping: this node has left the cluster");
+    } else {
+        tracing::info!("stopping: this node was removed from the cluster");
     }
 }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 pub use squorum_status::{
     ClusterHealth, ClusterStatus, Finding, FindingKind, GroupCondition, GroupStatus,
     MembershipStatus, NodeState, NodeStatus, PlacementStatus, ReplicaStatus, ScrubStatus, Severity,
-    Standing, WaitingNode,
+    Standing, TaskState, TaskStatus, WaitingNode,
 };
 
 /// The response to `GET /status`.
@@ -20,6 +20,8 @@ pub struct StatusReport {
     /// The moment that the last complete backup captured, in milliseconds since the Unix epoch.
     /// Null if the cluster has not been backed up.
     pub last_backup_at_ms: Option<u64>,
+    /// The background tasks of the responding node. Empty while it is starting.
+    pub tasks: Vec<TaskStatus>,
 }
 
 /// A TLS certificate that a node presents.

@@ -38,6 +38,7 @@ mod routes;
 mod running;
 mod staleness;
 mod state;
+mod status;
 mod subscription_watch;
 mod topic_resource;
 mod visible_queues;

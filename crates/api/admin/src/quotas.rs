@@ -12,7 +12,7 @@ const NEARLY_FULL_PERCENT: u64 = 90;
 const FINDINGS_MAX: usize = 5;
 
 pub(crate) fn observe(running: &Running) -> QuotaObservation {
-    let mut quotas = running.node.gateway().observe_quotas();
+    let mut quotas = running.node.quotas.observe(&running.node.store);
     quotas.usage.extend(running.pipeline.rate_usage());
     quotas.usage.extend(running.server.quota_usage());
     let rejected = [

@@ -135,6 +135,7 @@ impl AdminState {
         let running = self.running();
         Scrape {
             problems,
+            tasks: (running.as_ref()).map_or_else(Vec::new, |it| it.node.tasks.status()),
             version: self.version,
             ready: self.health().ready,
             process: ProcessMetrics::read(),

@@ -27,7 +27,7 @@ impl Starting {
     /// This returns once the other members have accepted this node's incarnation. There is no
     /// timeout.
     pub(super) async fn join(
-        &mut self,
+        &self,
         progress: watch::Sender<Option<String>>,
     ) -> Result<Joined, NodeError> {
         let bootstrap = Bootstrap {
@@ -52,7 +52,7 @@ impl Starting {
         };
         membership_keeper.apply(&record.membership());
         self.tasks
-            .spawn(membership_keeper.run(self.shutdown.clone()));
+            .spawn("membership-updater", membership_keeper.run());
         let clocks = ClusterClock::new(Arc::clone(&self.clock), view.clone());
         let gossip = Gossip {
             peers: self.peers.clone(),
@@ -62,7 +62,7 @@ impl Starting {
             incarnations: self.incarnations.clone(),
             seeds: self.seeds.clone(),
         };
-        self.tasks.spawn(gossip.run(self.shutdown.clone()));
+        self.tasks.spawn("gossip", gossip.run());
         self.spawn_writers(&membership);
         let others = record.nodes().filter(|node| *node != view.node());
         let seeds = self.seeds.without(&self.options.advertise);
@@ -80,7 +80,7 @@ impl Starting {
             seeds.poll(),
         )
         .await;
-        self.tasks.spawn(seeds.clone().run(self.shutdown.clone()));
+        self.tasks.spawn("seed-watch", seeds.clone().run());
         Ok(Joined {
             record,
             view,
@@ -91,20 +91,22 @@ impl Starting {
     }
 
     /// Starts the tasks that save the information needed to detect lost data after a restart.
-    fn spawn_writers(&mut self, membership: &MembershipSender) {
+    fn spawn_writers(&self, membership: &MembershipSender) {
         let notes = NotesWriter {
             incarnations: self.incarnations.clone(),
             store: self.store.clone(),
             apply_on: self.options.apply_on,
         };
-        self.tasks.spawn(notes.run(self.shutdown.clone()));
+        self.tasks
+            .spawn_graceful("notes-writer", notes.run(self.tasks.clone()));
         let stored_groups = StoredGroupsWriter {
             log: self.log.clone(),
             store: self.store.clone(),
             membership: membership.watch(),
             apply_on: self.options.apply_on,
         };
-        self.tasks.spawn(stored_groups.run(self.shutdown.clone()));
+        self.tasks
+            .spawn("stored-groups-writer", stored_groups.run());
     }
 }
 

@@ -3,19 +3,19 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use squorum_cluster::tasks::Tasks;
 use squorum_cluster::{ClusterRecord, Introducer, MembershipWatch, Stage, exceeded_round_trip};
 use squorum_consensus::{InitializeError, RaftGroup, finish_deletions};
 use squorum_log::Log;
 use squorum_meta::command::{Bootstrap, BootstrapOutcome};
 use squorum_meta::{Cluster, ClusterSettings, Command, FeatureLevel, MemberState, Outcome};
+use squorum_node::Groups;
 use squorum_node::error::{NodeError, unexpected_outcome};
-use squorum_node::operations::Groups;
 use squorum_node::proposals::{Delays, LeaderClient, MetaHandle};
 use squorum_node::replicas::GroupParts;
 use squorum_node::shards::{ShardContext, Shards};
 use squorum_store::StateStore;
 use squorum_types::{FEATURE_LEVEL_MIN, NodeId, ReceiptHandleKey};
-use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::initial_records::InitialRecords;
@@ -38,7 +38,7 @@ pub(super) async fn start_groups(
     parts: &GroupParts,
     leaders: LeaderClient,
     record: &ClusterRecord,
-    shutdown: &watch::Receiver<bool>,
+    tasks: &Tasks,
 ) -> Result<Groups, NodeError> {
     finish_deletions(&parts.log, &parts.store, &parts.scratch)?;
     free_space_before_start(parts, record)?;
@@ -61,7 +61,7 @@ pub(super) async fn start_groups(
         required_level: record.feature_level.max(FEATURE_LEVEL_MIN),
         metrics: Arc::clone(&parts.metrics),
         routing: parts.routing.clone(),
-        shutdown: shutdown.clone(),
+        tasks: tasks.clone(),
     };
     let shards = Shards::new(context, record.shard_count);
     let membership = parts.membership.watch().get();

@@ -9,35 +9,35 @@ mod groups;
 mod initial_records;
 mod reports;
 mod services;
-mod workers;
 
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use squorum_cluster::{ClusterPeers, Incarnations, Introducer, Reporter, Seeds, stopped};
+use squorum_cluster::tasks::Tasks;
+use squorum_cluster::{ClusterPeers, Incarnations, Introducer, Reporter, Seeds};
 use squorum_consensus::{FatalHook, RaftTransport};
 use squorum_log::Log;
 use squorum_meta::Cluster;
 use squorum_node::damage::Damage;
 use squorum_node::error::NodeError;
-use squorum_node::operations::{Groups, Management, StartingMeta, WeakGateway, new_gateway};
+use squorum_node::operations::{Management, StartingMeta, WeakGateway};
 use squorum_node::options::NodeOptions;
 use squorum_node::proposals::LeaderClient;
 use squorum_node::quotas::AccountQuotas;
 use squorum_node::repair::IncomingStubs;
 use squorum_node::replicas::{GroupParts, StorageFormats};
 use squorum_node::restore_fence::RestoreFence;
+use squorum_node::{Gateway, Groups, Subsystems};
 use squorum_peer::Peers;
 use squorum_store::StateStore;
 use squorum_types::{Clock, Entropy};
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 
 use self::cluster::Joined;
 use self::groups::{bootstrap_meta, is_bootstrap_node, record_started, start_groups};
 use self::initial_records::InitialRecords;
-use self::workers::Workers;
-use crate::node::{Node, NodeParts};
+use crate::node::{Node, NodeParts, StartedNode, departure};
+use crate::workers;
 
 impl Node {
     /// Starts a node on the current Tokio runtime.
@@ -53,7 +53,7 @@ impl Node {
         parts: NodeParts,
         management: Arc<dyn Management>,
         progress: watch::Sender<Option<String>>,
-    ) -> BoxFuture<'static, Result<Node, NodeError>> {
+    ) -> BoxFuture<'static, Result<Arc<Node>, NodeError>> {
         Box::pin(Node::start_with(options, parts, management, progress))
     }
 
@@ -62,8 +62,9 @@ impl Node {
         parts: NodeParts,
         management: Arc<dyn Management>,
         progress: watch::Sender<Option<String>>,
-    ) -> Result<Node, NodeError> {
-        let mut starting = Starting::serve(options, parts, management)?;
+    ) -> Result<Arc<Node>, NodeError> {
+        let starting = Starting::serve(options, parts, management)?;
+        let stops_tasks = starting.tasks.stop_on_drop();
         starting.spawn_disk_worker();
         let joined = starting.join(progress.clone()).await?;
         unless_removed(&joined, starting.check_members(&joined, &progress)).await?;
@@ -89,6 +90,7 @@ impl Node {
             Ok(cluster)
         };
         let cluster = unless_removed(&joined, bootstrapped).await?;
+        stops_tasks.disarm();
         Ok(starting.finish(joined, parts, groups, cluster))
     }
 }
@@ -110,12 +112,11 @@ struct Starting {
     peers: Peers,
     transport: Arc<RaftTransport>,
     damage: Arc<Damage>,
-    started: WeakGateway,
+    gateway: WeakGateway,
+    started: StartedNode,
     starting_meta: StartingMeta,
     management: Arc<dyn Management>,
-    tasks: JoinSet<()>,
-    stop: watch::Sender<bool>,
-    shutdown: watch::Receiver<bool>,
+    tasks: Tasks,
 }
 
 impl Starting {
@@ -127,7 +128,7 @@ impl Starting {
             store: self.store.clone(),
             damage: Arc::clone(&self.damage),
             formats: formats.clone(),
-            gateway: self.started.clone(),
+            gateway: self.gateway.clone(),
             keys: Default::default(),
         };
         GroupParts {
@@ -155,32 +156,28 @@ impl Starting {
         }
     }
 
-    async fn start_groups(
-        &mut self,
-        parts: &GroupParts,
-        joined: &Joined,
-    ) -> Result<Groups, NodeError> {
-        let (record, tasks) = (&joined.record, &mut self.tasks);
+    async fn start_groups(&self, parts: &GroupParts, joined: &Joined) -> Result<Groups, NodeError> {
+        let (record, tasks) = (&joined.record, &self.tasks);
         let leaders = LeaderClient::new(self.peers.clone());
-        let groups = start_groups(parts, leaders, record, &self.shutdown).await?;
+        let groups = start_groups(parts, leaders, record, tasks).await?;
         let (log, introducer) = (self.log.clone(), self.introducer.clone());
         let recorded = record_started(log, introducer, self.store.clone());
         if is_bootstrap_node(record, parts.node) {
             recorded.await;
         } else {
-            tasks.spawn(until_stopped(recorded, self.shutdown.clone()));
+            tasks.spawn("start-recorder", recorded);
         }
         Ok(groups)
     }
 
     /// Creates the gateway, spawns the background workers and returns the running node.
     fn finish(
-        mut self,
+        self,
         joined: Joined,
         parts: GroupParts,
         groups: Groups,
         cluster: Cluster,
-    ) -> Node {
+    ) -> Arc<Node> {
         let options = self.options;
         let members = ClusterPeers {
             seeds: joined.seeds,
@@ -192,32 +189,25 @@ impl Starting {
             view: parts.view.clone(),
             reporter: self.reporter,
         };
-        let gateway = Arc::new(new_gateway(&options, &parts, &self.log, groups, &cluster));
-        let workers = Workers {
-            parts: &parts,
-            options: &options,
-            is_restart: self.is_restart,
-            log: &self.log,
-            members: &members,
-            gateway: &gateway,
-            started: self.started.clone(),
-            management: self.management,
-            on_fatal: self.on_fatal,
-        };
-        workers.spawn(&self.shutdown, &mut self.tasks);
-        self.started.set(&gateway);
-        Node {
+        let subsystems = Arc::new(Subsystems::new(&options, &parts, groups, &cluster));
+        let node = Arc::new(Node {
             members,
-            gateway,
-            log: self.log,
-            transport: parts.transport,
+            tasks: self.tasks,
             feature_level: options.feature_level,
             rebalance: options.rebalance,
             has_peer_port: !options.seeds.is_empty(),
+            gateway: Arc::new(Gateway::new(Arc::clone(&subsystems), &options)),
+            subsystems,
             peer_tls: options.peer_tls,
-            stop: self.stop,
-            tasks: tokio::sync::Mutex::new(self.tasks),
-        }
+            parts,
+            checkpoint_options: options.checkpoint,
+            management: self.management,
+            on_fatal: self.on_fatal,
+        });
+        self.gateway.set(&node.gateway);
+        self.started.set(&node);
+        workers::spawn_all(&node, self.is_restart);
+        node
     }
 }
 
@@ -225,16 +215,10 @@ async fn unless_removed<T>(
     joined: &Joined,
     step: impl Future<Output = Result<T, NodeError>>,
 ) -> Result<T, NodeError> {
+    let membership = joined.membership.watch();
     tokio::select! {
         biased;
         result = step => result,
-        () = joined.view.wait_until_removed() => Err(NodeError::Removed),
-    }
-}
-
-async fn until_stopped(work: impl Future<Output = ()>, mut shutdown: watch::Receiver<bool>) {
-    tokio::select! {
-        () = work => {}
-        () = stopped(&mut shutdown) => {}
+        departure = departure(&joined.view, &membership) => Err(NodeError::Removed(departure)),
     }
 }

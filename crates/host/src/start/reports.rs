@@ -12,7 +12,6 @@ use squorum_encryption::MasterKeyRing;
 use squorum_functions::PushSettings;
 use squorum_log::LogId;
 use squorum_node::KmsOptions;
-use squorum_node::operations::WeakGateway;
 use squorum_node::replicas::Digests;
 use squorum_peer::PeerTls;
 use squorum_proto::cluster::{EncryptionReport, ScrubReport, ShardLoad, ShardSize, SpaceReport};
@@ -20,6 +19,7 @@ use squorum_proto::push::PushReport;
 use squorum_store::Store;
 use squorum_types::{GroupId, NodeId};
 
+use crate::node::StartedNode;
 use crate::workers::uses_tls_with_all_members;
 
 /// The operating system's description of `EDQUOT`. RocksDB does not expose error codes.
@@ -28,7 +28,7 @@ const QUOTA_EXCEEDED: &str = "quota exceeded";
 const DAMAGED_MESSAGES_MAX: usize = 10;
 
 pub(super) struct Reports {
-    pub(super) started: WeakGateway,
+    pub(super) started: StartedNode,
     pub(super) disk: Arc<dyn Disk>,
     pub(super) introducer: Introducer,
     pub(super) incarnations: Incarnations,
@@ -40,23 +40,23 @@ pub(super) struct Reports {
 
 impl ReportSource for Reports {
     fn groups(&self) -> Vec<GroupReport> {
-        let Some(gateway) = self.started.get() else {
+        let Some(node) = self.started.get() else {
             return Vec::new();
         };
-        let meta = report(&gateway.groups.meta.group, None);
-        let shards = gateway.groups.shards.replicas().into_iter();
+        let meta = report(&node.meta.group, None);
+        let shards = node.shards.replicas().into_iter();
         let shards = shards.map(|shard| report(&shard.group, Some(&shard.digests)));
         std::iter::once(meta).chain(shards).collect()
     }
 
     fn acknowledged_by(&self, member: NodeId) -> Vec<(GroupId, LogId)> {
-        let Some(gateway) = self.started.get() else {
+        let Some(node) = self.started.get() else {
             return Vec::new();
         };
-        let meta = gateway.groups.meta.group.acknowledged_by(member);
-        let shards = gateway.groups.shards.replicas().into_iter();
+        let meta = node.meta.group.acknowledged_by(member);
+        let shards = node.shards.replicas().into_iter();
         let shards = shards.map(|shard| (shard.group.id(), shard.group.acknowledged_by(member)));
-        let all = std::iter::once((gateway.groups.meta.group.id(), meta)).chain(shards);
+        let all = std::iter::once((node.meta.group.id(), meta)).chain(shards);
         all.filter_map(|(group, entry)| Some((group, entry?)))
             .collect()
     }
@@ -78,28 +78,26 @@ impl ReportSource for Reports {
     }
 
     fn stored_feature_level(&self) -> u32 {
-        let gateway = self.started.get();
-        gateway.map_or(0, |gateway| gateway.groups.meta.stored_level.get())
+        let node = self.started.get();
+        node.map_or(0, |node| node.meta.stored_level.get())
     }
 
     fn members_to_watch(&self) -> Vec<NodeId> {
-        let gateway = self.started.get();
-        gateway.map_or_else(Vec::new, |it| it.cluster.view.members_to_watch())
+        let node = self.started.get();
+        node.map_or_else(Vec::new, |it| it.view.members_to_watch())
     }
 
     fn fitness(&self) -> Option<Fitness> {
-        self.started.get()?.cluster.view.fitness()
+        self.started.get()?.view.fitness()
     }
 
     fn reachable_members(&self) -> BTreeSet<NodeId> {
-        let gateway = self.started.get();
-        gateway
-            .map(|gateway| gateway.cluster.view.alive())
-            .unwrap_or_default()
+        let node = self.started.get();
+        node.map(|node| node.view.alive()).unwrap_or_default()
     }
 
     fn state_failure(&self) -> Option<String> {
-        let failure = self.started.get()?.groups.store.failure()?;
+        let failure = self.started.get()?.store.failure()?;
         // Do not report a full disk as a failure. `squorum status` already warns about full disks
         // separately, and the state store recovers once space is freed. An exceeded quota does not
         // show in the free space, however.
@@ -118,14 +116,14 @@ impl ReportSource for Reports {
     }
 
     fn load(&self) -> Vec<ShardLoad> {
-        let replicas = self.started.get().map(|it| it.groups.shards.replicas());
+        let replicas = self.started.get().map(|it| it.shards.replicas());
         let replicas = replicas.iter().flatten();
         replicas.filter_map(|it| it.load.report()).collect()
     }
 
     fn encryption(&self) -> EncryptionReport {
         match self.started.get() {
-            Some(gateway) => gateway.encryptor.encryption_report(),
+            Some(node) => node.encryptor.encryption_report(),
             None => EncryptionReport {
                 is_configured: self.master_keys.is_some(),
                 kms_key: self
@@ -143,14 +141,14 @@ impl ReportSource for Reports {
     }
 
     fn shard_sizes(&self) -> Vec<ShardSize> {
-        let gateway = self.started.get();
-        gateway.map(|it| it.disks.shard_sizes()).unwrap_or_default()
+        let node = self.started.get();
+        node.map(|it| it.disks.shard_sizes()).unwrap_or_default()
     }
 
     fn push(&self) -> Option<PushReport> {
         // Report the ports even while starting, because the admin port is already open.
         Some(match self.started.get() {
-            Some(gateway) => gateway.push_report(),
+            Some(node) => node.gateway.push_report(),
             None => PushReport {
                 settings_digest: self.push.digest(),
                 ports: self.push.own_ports.iter().map(|it| (*it).into()).collect(),
@@ -160,12 +158,17 @@ impl ReportSource for Reports {
     }
 
     fn scrub(&self) -> Option<ScrubReport> {
-        Some(self.started.get()?.scrub_report(DAMAGED_MESSAGES_MAX))
+        Some(
+            self.started
+                .get()?
+                .gateway
+                .scrub_report(DAMAGED_MESSAGES_MAX),
+        )
     }
 
     fn uses_peer_tls(&self) -> bool {
         let peer_tls = self.peer_tls.as_ref().zip(self.started.get());
-        peer_tls.is_some_and(|(tls, gateway)| uses_tls_with_all_members(tls, &gateway.records))
+        peer_tls.is_some_and(|(tls, node)| uses_tls_with_all_members(tls, &node.records))
     }
 }
 

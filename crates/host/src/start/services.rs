@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use squorum_cluster::tasks::Tasks;
 use squorum_cluster::{
     ClusterRecord, Gossip, Incarnations, Introducer, Introduction, Reporter, Seeds,
-    load_verified_record, stopped,
+    load_verified_record,
 };
 use squorum_consensus::RaftTransport;
 use squorum_meta::ReplicationFactor;
@@ -13,12 +14,10 @@ use squorum_node::error::NodeError;
 use squorum_node::operations::{LeaderService, Management, StartingMeta, WeakGateway};
 use squorum_node::options::NodeOptions;
 use squorum_peer::{Peers, Services};
-use tokio::sync::watch;
-use tokio::task::JoinSet;
 
 use super::Starting;
 use super::reports::Reports;
-use crate::node::NodeParts;
+use crate::node::{NodeParts, StartedNode};
 use crate::workers::DiskManager;
 
 impl Starting {
@@ -36,8 +35,7 @@ impl Starting {
         let address = (!options.seeds.is_empty()).then(|| options.advertise.clone());
         let introducer = Introducer::new(introduction(&options, address.clone(), record));
 
-        let (stop, shutdown) = watch::channel(false);
-        let mut tasks = JoinSet::new();
+        let (tasks, started) = (Tasks::default(), StartedNode::default());
         let peers = Peers::new(node, options.feature_level, parts.dialer);
         if let Some(start) = options.incarnation {
             peers.set_incarnation(start);
@@ -45,7 +43,7 @@ impl Starting {
         let incarnations = Incarnations::open(&parts.store, &parts.log, &peers, options.apply_on)?;
         let transport = RaftTransport::new(peers.clone(), options.snapshot_bytes_per_second);
         transport.set_leader_gate(incarnations.histories.clone());
-        let (started, starting_meta) = (WeakGateway::default(), StartingMeta::default());
+        let (gateway, starting_meta) = (WeakGateway::default(), StartingMeta::default());
         let reporter = Reporter {
             node,
             name: options.name.clone(),
@@ -66,7 +64,7 @@ impl Starting {
         };
         let gossip = Gossip::service(peers.clone(), reporter.clone(), incarnations.clone());
         let leader = LeaderService {
-            started: started.clone(),
+            started: gateway.clone(),
             starting_meta: Arc::clone(&starting_meta),
             management: Arc::clone(&management),
         };
@@ -74,9 +72,8 @@ impl Starting {
             .with_connections_max(options.peer_connections_max)
             .for_anyone(introducer.service())
             .for_any_incarnation(gossip);
-        let signal = shutdown_signal(&shutdown);
-        let served = squorum_peer::serve(peers.clone(), parts.incoming, services, signal);
-        tasks.spawn(served);
+        let served = squorum_peer::serve(peers.clone(), parts.incoming, services, tasks.stopping());
+        tasks.spawn_graceful("peer-server", served);
         Ok(Starting {
             options,
             is_restart,
@@ -92,16 +89,15 @@ impl Starting {
             peers,
             transport,
             damage,
+            gateway,
             started,
             starting_meta,
             management,
             tasks,
-            stop,
-            shutdown,
         })
     }
 
-    pub(super) fn spawn_disk_worker(&mut self) {
+    pub(super) fn spawn_disk_worker(&self) {
         let Some(data_directory) = self.options.data_directory.clone() else {
             return;
         };
@@ -111,9 +107,9 @@ impl Starting {
             store: self.store.clone(),
             transport: Arc::clone(&self.transport),
             introducer: self.introducer.clone(),
-            gateway: self.started.clone(),
+            started: self.started.clone(),
         };
-        self.tasks.spawn(keeper.run(self.shutdown.clone()));
+        self.tasks.spawn("disk-manager", keeper.run());
     }
 }
 
@@ -138,9 +134,4 @@ fn introduction(
         replaces: options.replaces,
         root_keys_digest: options.root_keys_digest(),
     }
-}
-
-fn shutdown_signal(shutdown: &watch::Receiver<bool>) -> impl Future<Output = ()> + Send + use<> {
-    let mut shutdown = shutdown.clone();
-    async move { stopped(&mut shutdown).await }
 }

@@ -7,9 +7,9 @@ use futures::future::{join, join_all};
 use squorum_cluster::{ClusterView, Standing};
 use squorum_consensus::{RaftGroup, TransferError};
 use squorum_meta::plan::{self, Candidate};
-use squorum_node::proposals::MetaHandle;
-use squorum_node::shards::Shards;
 use squorum_types::NodeId;
+
+use crate::node::Node;
 
 /// Maximum time to spend transferring leadership. If this node still leads a group after that, the
 /// group elects a new leader once the node stops.
@@ -27,12 +27,8 @@ pub(crate) enum Successors {
 }
 
 /// Transfers the leadership of every group that this node leads to another member.
-pub(crate) async fn transfer_all_leaderships(
-    meta: &MetaHandle,
-    shards: &Shards,
-    view: &ClusterView,
-    successors: Successors,
-) {
+pub(crate) async fn transfer_all_leaderships(node: &Node, successors: Successors) {
+    let (meta, shards, view) = (&node.meta, &node.shards, &node.view);
     let replicas = shards.replicas();
     let shards = replicas
         .iter()

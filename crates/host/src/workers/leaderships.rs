@@ -7,42 +7,36 @@ use futures::future::BoxFuture;
 use squorum_cluster::{Leaderships, LedGroup};
 use squorum_consensus::{RaftGroup, TransferError};
 use squorum_meta::plan::Transfer;
-use squorum_node::damage::Damage;
-use squorum_node::shards::Shards;
-use tokio::sync::watch;
+
+use crate::node::Node;
 
 /// The Raft groups of this node.
-pub(crate) struct NodeLeaderships {
-    pub(crate) meta: RaftGroup,
-    pub(crate) shards: Shards,
-    /// Whether the node is shutting down. In that case it transfers all of its leaderships itself,
-    /// and the balancer is not involved.
-    pub(crate) draining: watch::Receiver<bool>,
-    pub(crate) damage: Arc<Damage>,
-}
+pub(super) struct NodeLeaderships(pub(super) Arc<Node>);
 
 impl Leaderships for NodeLeaderships {
     fn led(&self) -> Vec<LedGroup> {
-        if *self.draining.borrow() {
+        // A node that is shutting down transfers all of its leaderships itself.
+        if self.0.gateway.is_draining() {
             return Vec::new();
         }
         let shards = self
+            .0
             .shards
             .replicas()
             .into_iter()
             .filter_map(|shard| led(&shard.group));
-        led(&self.meta).into_iter().chain(shards).collect()
+        led(&self.0.meta.group).into_iter().chain(shards).collect()
     }
 
     fn has_store_damage(&self) -> bool {
-        self.damage.store_damage().is_some()
+        self.0.damage.store_damage().is_some()
     }
 
     fn transfer(&self, transfer: Transfer) -> BoxFuture<'_, Result<(), TransferError>> {
         let Transfer { group, to } = transfer;
         match group.shard() {
-            None => self.meta.transfer_leadership(to).boxed(),
-            Some(shard) => match self.shards.replica(shard) {
+            None => self.0.meta.group.transfer_leadership(to).boxed(),
+            Some(shard) => match self.0.shards.replica(shard) {
                 Some(replica) => async move { replica.group.transfer_leadership(to).await }.boxed(),
                 None => std::future::ready(Err(TransferError::NotLeader { leader: None })).boxed(),
             },

@@ -4,36 +4,26 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use squorum_cluster::stopped;
+use squorum_cluster::tasks::warn_on_error;
 use squorum_consensus::InitializeError;
 use squorum_meta::{ClusterMembership, GroupPlacement};
-use squorum_node::carriers::{CreditCourier, OutboxRelay, Ticker};
-use squorum_node::disk_admission::DiskAdmission;
+use squorum_node::carriers::{CreditCourier, DELIVERY_BYTES_MAX, OutboxRelay, Ticker};
 use squorum_node::error::NodeError;
-use squorum_node::operations::WeakGateway;
-use squorum_node::proposals::MetaHandle;
 use squorum_node::replicas::GroupParts;
-use squorum_node::shards::WorkDriver;
-use squorum_node::shards::{Replica, ShardHandle, Shards};
-use squorum_node::traffic::Traffic;
+use squorum_node::shards::{Replica, ShardHandle};
 use squorum_types::{GroupId, NodeId, ShardId, Timestamp};
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::Semaphore;
+use tokio::time::timeout;
 
 use super::shard_restart::{pending_restart, restart_alone};
+use crate::node::Node;
 
 const INTERVAL: Duration = Duration::from_millis(250);
 
-pub(crate) struct ReplicaManager {
-    pub(crate) parts: GroupParts,
-    pub(crate) gateway: WeakGateway,
-    pub(crate) meta: MetaHandle,
-    pub(crate) shards: Shards,
-    pub(crate) work: WorkDriver,
-    pub(crate) disks: Arc<DiskAdmission>,
+struct ReplicaManager {
+    node: Arc<Node>,
     /// The limit that the outbox relays of all replicas share.
-    pub(crate) deliveries: Arc<Semaphore>,
-    pub(crate) traffic: Arc<Traffic>,
-    pub(crate) on_fatal: Arc<dyn Fn(String) + Send + Sync>,
+    deliveries: Arc<Semaphore>,
 }
 
 /// The log cannot free any segment while it has the entries of a stopped replica. Such a replica is
@@ -50,38 +40,35 @@ struct Deletion {
 
 type Deletions = BTreeMap<ShardId, Deletion>;
 
-impl ReplicaManager {
-    /// Runs until shutdown. A replica is never left half started or half stopped.
-    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        for replica in self.shards.replicas() {
-            self.spawn_carriers(replica);
-        }
-        let (mut membership, mut deletions) = (self.parts.membership.watch(), Deletions::new());
-        loop {
-            if let Err(error) = self.round(&mut deletions, &mut shutdown).await {
-                return (self.on_fatal)(format!("could not start a replica: {error}"));
-            }
-            tokio::select! {
-                biased;
-                () = stopped(&mut shutdown) => return,
-                () = membership.changed() => {}
-                () = tokio::time::sleep(INTERVAL) => {}
-            }
-        }
+/// Runs until the node stops. This must not be cancelled, which could leave a replica half started or
+/// half stopped.
+pub(super) async fn run(node: Arc<Node>) {
+    let manager = ReplicaManager {
+        node: Arc::clone(&node),
+        deliveries: Arc::new(Semaphore::new(DELIVERY_BYTES_MAX)),
+    };
+    for replica in node.shards.replicas() {
+        manager.spawn_carriers(replica);
     }
+    let (mut membership, mut deletions) = (node.membership.clone(), Deletions::new());
+    while !node.tasks.is_stopping() {
+        if let Err(error) = manager.round(&mut deletions).await {
+            return (node.on_fatal)(format!("could not start a replica: {error}"));
+        }
+        let changed = timeout(INTERVAL, membership.changed());
+        node.tasks.unless_stopping(changed).await;
+    }
+}
 
-    async fn round(
-        &self,
-        deletions: &mut Deletions,
-        shutdown: &mut watch::Receiver<bool>,
-    ) -> Result<(), NodeError> {
-        let known = self.parts.membership.watch().get();
+impl ReplicaManager {
+    async fn round(&self, deletions: &mut Deletions) -> Result<(), NodeError> {
+        let known = self.node.membership.get();
         let mut surplus = Vec::new();
-        for shard in self.shards.iter() {
-            let is_holder = known.holds(self.parts.node, shard.group_id());
+        for shard in self.node.shards.iter() {
+            let is_holder = known.holds(self.node.parts.node, shard.group_id());
             match shard.replica() {
                 Some(replica) if pending_restart(&known, &replica).is_some() => {
-                    self.restart(shard, replica, deletions, shutdown).await?;
+                    self.restart(shard, replica, deletions).await?;
                 }
                 Some(replica) => {
                     register(shard, replica, &known);
@@ -96,7 +83,7 @@ impl ReplicaManager {
         // Stop one replica per round, so that an unreachable metadata group delays nothing else.
         if let Some(shard) = surplus.first() {
             deletions.extend(
-                self.stop(shard, shutdown)
+                self.stop(shard)
                     .await?
                     .map(|index| (shard.id, self.deletion(index))),
             );
@@ -104,22 +91,17 @@ impl ReplicaManager {
         for (id, deletion) in deletions.clone() {
             let group = GroupId::for_shard(id);
             // A shard that has been given back cannot wait, because its new replica has to start.
-            if !known.holds(self.parts.node, group) && self.is_needed(id, deletion, shutdown).await
-            {
+            if !known.holds(self.node.parts.node, group) && self.is_needed(id, deletion).await {
                 continue;
             }
-            match self
+            let deleted = self
+                .node
                 .parts
                 .delete_replica(group, deletion.tombstone_index)
-                .await
-            {
-                Ok(()) => {
-                    tracing::info!(%group, "deleted a replica that has moved to another node");
-                    deletions.remove(&id);
-                }
-                Err(error) => {
-                    tracing::warn!(%group, %error, "could not delete a replica; will retry")
-                }
+                .await;
+            if warn_on_error("could not delete a replica; will retry", deleted).is_some() {
+                tracing::info!(%group, "deleted a replica that has moved to another node");
+                deletions.remove(&id);
             }
         }
         Ok(())
@@ -128,33 +110,22 @@ impl ReplicaManager {
     fn deletion(&self, tombstone_index: u64) -> Deletion {
         Deletion {
             tombstone_index,
-            written_bytes: self.parts.log.health().written_bytes,
+            written_bytes: self.node.log.health().written_bytes,
         }
     }
 
     /// Offers a stopped replica to the shard's holders. Returns `true` if it should be kept, because
     /// it may still have the last intact copy of a message.
-    async fn is_needed(
-        &self,
-        shard: ShardId,
-        deletion: Deletion,
-        shutdown: &mut watch::Receiver<bool>,
-    ) -> bool {
-        let Some(gateway) = self.gateway.get() else {
-            return true;
-        };
-        let is_done = tokio::select! {
-            biased;
-            () = stopped(shutdown) => return true,
-            is_done = gateway.offer_replica(shard) => is_done,
-        };
-        !is_done
-            && self.parts.log.health().written_bytes < deletion.written_bytes + OFFER_LOG_BYTES_MAX
+    async fn is_needed(&self, shard: ShardId, deletion: Deletion) -> bool {
+        let offered = self.node.gateway.offer_replica(shard);
+        let written_bytes = || self.node.log.health().written_bytes - deletion.written_bytes;
+        let is_done = self.node.tasks.unless_stopping(offered).await;
+        is_done.is_none_or(|is_done| !is_done && written_bytes() < OFFER_LOG_BYTES_MAX)
     }
 
     async fn start(&self, shard: &ShardHandle) -> Result<(), NodeError> {
-        let known = self.parts.membership.watch().get();
-        self.spawn_carriers(start_replica(&self.parts, shard, &known).await?);
+        let known = self.node.membership.get();
+        self.spawn_carriers(start_replica(&self.node.parts, shard, &known).await?);
         tracing::info!(group = %shard.group_id(), "started a replica");
         Ok(())
     }
@@ -166,23 +137,18 @@ impl ReplicaManager {
         shard: &ShardHandle,
         replica: Arc<Replica>,
         deletions: &mut Deletions,
-        shutdown: &mut watch::Receiver<bool>,
     ) -> Result<(), NodeError> {
-        let is_confirmed = tokio::select! {
-            biased;
-            () = stopped(shutdown) => false,
-            confirmed = self.meta.confirm() => confirmed.is_ok(),
-        };
-        let known = self.parts.membership.watch().get();
+        let is_confirmed = self.confirm().await;
+        let known = self.node.membership.get();
         let restart = pending_restart(&known, &replica).filter(|_| is_confirmed);
-        let Some((restart, wall)) = restart.zip(self.parts.clocks.wall(Timestamp(0))) else {
+        let Some((restart, wall)) = restart.zip(self.node.parts.clocks.wall(Timestamp(0))) else {
             return Ok(());
         };
-        let removing = self.shards.lock_removals().await;
+        let removing = self.node.shards.lock_removals().await;
         shard.set_replica(None, false);
         replica.stop().await;
         drop(removing);
-        if restart_alone(&self.parts, shard.id, restart, wall).await? {
+        if restart_alone(&self.node.parts, shard.id, restart, wall).await? {
             return self.start(shard).await;
         }
         deletions.insert(shard.id, self.deletion(0));
@@ -194,21 +160,17 @@ impl ReplicaManager {
     ///
     /// The placement is confirmed after the replica has stopped. If the shard is given back to this
     /// node at any later time, its leader can therefore only reach the new, empty replica.
-    async fn stop(
-        &self,
-        shard: &ShardHandle,
-        shutdown: &mut watch::Receiver<bool>,
-    ) -> Result<Option<u64>, NodeError> {
-        let is_surplus = self.confirm_surplus(shard.id, shutdown).await.is_some();
+    async fn stop(&self, shard: &ShardHandle) -> Result<Option<u64>, NodeError> {
+        let is_surplus = self.confirm_surplus(shard.id).await.is_some();
         let Some(replica) = shard.replica().filter(|_| is_surplus) else {
             return Ok(None);
         };
-        let removing = self.shards.lock_removals().await;
+        let removing = self.node.shards.lock_removals().await;
         shard.set_replica(None, false);
         replica.stop().await;
         drop(removing);
-        let settled_index = self.confirm_surplus(shard.id, shutdown).await;
-        if settled_index.is_none() && !*shutdown.borrow() {
+        let settled_index = self.confirm_surplus(shard.id).await;
+        if settled_index.is_none() && !self.node.tasks.is_stopping() {
             self.start(shard).await?;
         }
         Ok(settled_index)
@@ -216,44 +178,39 @@ impl ReplicaManager {
 
     /// Confirms with the metadata group that this node no longer holds the shard. Returns a log
     /// index at which the shard's configuration did not contain this node.
-    async fn confirm_surplus(
-        &self,
-        id: ShardId,
-        shutdown: &mut watch::Receiver<bool>,
-    ) -> Option<u64> {
-        tokio::select! {
-            biased;
-            () = stopped(shutdown) => return None,
-            confirmed = self.meta.confirm() => confirmed.ok()?,
+    async fn confirm_surplus(&self, id: ShardId) -> Option<u64> {
+        if !self.confirm().await {
+            return None;
         }
-        self.tombstone_index(&self.parts.membership.watch().get(), id)
+        self.tombstone_index(&self.node.membership.get(), id)
+    }
+
+    /// Returns `true` once the local metadata is known to be current.
+    async fn confirm(&self) -> bool {
+        let confirmed = self.node.tasks.unless_stopping(self.node.meta.confirm());
+        matches!(confirmed.await, Some(Ok(_)))
     }
 
     /// Returns the index for the tombstone of the local replica, or `None` if the replica must stay.
     fn tombstone_index(&self, membership: &ClusterMembership, id: ShardId) -> Option<u64> {
         let placed = membership.placement.shard(id)?;
-        (placed.is_surplus(self.parts.node)).then_some(placed.settled_index)
+        (placed.is_surplus(self.node.parts.node)).then_some(placed.settled_index)
     }
 
     /// Spawns the workers that carry messages and credit to other shards.
     fn spawn_carriers(&self, replica: Arc<Replica>) {
         let relay = OutboxRelay {
             own: Arc::clone(&replica),
-            store: self.parts.store.clone(),
-            shards: self.shards.clone(),
-            meta: self.meta.clone(),
-            work: self.work.clone(),
-            disks: Arc::clone(&self.disks),
+            node: Arc::clone(&self.node.subsystems),
             deliveries: Arc::clone(&self.deliveries),
-            traffic: Arc::clone(&self.traffic),
-            gateway: self.gateway.clone(),
+            gateway: Arc::clone(&self.node.gateway),
         };
-        replica.spawn(relay.run());
+        replica.tasks.spawn("outbox-relay", relay.run());
         let courier = CreditCourier {
             own: Arc::clone(&replica),
-            gateway: self.gateway.clone(),
+            gateway: Arc::clone(&self.node.gateway),
         };
-        replica.spawn(courier.run());
+        replica.tasks.spawn("credit-courier", courier.run());
     }
 }
 
@@ -265,7 +222,9 @@ pub(crate) async fn start_replica(
     membership: &ClusterMembership,
 ) -> Result<Arc<Replica>, NodeError> {
     let replica = Replica::start(parts, shard).await?;
-    replica.spawn(Ticker::new(&replica, shard.session.clone()).run());
+    replica
+        .tasks
+        .spawn("ticker", Ticker::new(&replica, shard.session.clone()).run());
     register(shard, Arc::clone(&replica), membership);
     let placed = membership.placement.shard(shard.id);
     if let Some(initial_voters) = placed.and_then(|it| voters_to_initialize(it, parts.node)) {

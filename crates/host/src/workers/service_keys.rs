@@ -2,34 +2,30 @@
 //!
 //! Every node unwraps the cluster's master keys, and periodically checks that it would still be
 //! able to do so after a restart. When `--kms-key` refers to a different KMS key, the leader of the
-//! metadata group adds a new master key. The [`KeyRewrapper`](super::KeyRewrapper) then re-wraps
+//! metadata group adds a new master key. The [key rewrapper](super::key_rewrapper) then re-wraps
 //! the stored secrets with the new key.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
 use squorum_aws_client::kms::{GeneratedKey, KmsError};
-use squorum_cluster::stopped;
+use squorum_cluster::tasks::record_error;
 use squorum_encryption::MasterKeyRing;
 use squorum_node::encryption::KmsOptions;
-use squorum_node::operations::{Gateway, WeakGateway};
 use squorum_proto::identity::{EncryptionRecord, ServiceKey, ServiceKeys as KeyRecords};
 use squorum_records::TypedRecords;
 use squorum_records::{Change, Record, RecordError, RecordKey, Records};
 use squorum_types::{QueueId, Timestamp};
-use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
+use crate::node::Node;
+
 const INTERVAL: Duration = Duration::from_secs(1);
-const STARTUP_INTERVAL: Duration = Duration::from_millis(20);
 /// Interval between KMS checks while the KMS is healthy.
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 const RETRY_TIMEOUT: Duration = Duration::from_secs(1);
 const KEYS_MAX: usize = 64;
-
-pub(crate) struct KmsKeyManager {
-    pub(crate) gateway: WeakGateway,
-}
 
 #[derive(Default)]
 struct Schedule {
@@ -42,30 +38,19 @@ fn is_due(checked_at: Option<Instant>) -> bool {
     checked_at.is_none_or(|at| at.elapsed() >= CHECK_INTERVAL)
 }
 
-impl KmsKeyManager {
-    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        let maintain = async {
-            loop {
-                match self.gateway.get() {
-                    Some(gateway) => maintain_until_restore(&gateway).await,
-                    None => sleep(STARTUP_INTERVAL).await,
-                }
-            }
-        };
-        tokio::select! {
-            () = maintain => {}
-            () = stopped(&mut shutdown) => {}
-        }
+pub(super) async fn run(node: Arc<Node>) {
+    loop {
+        maintain_until_restore(&node).await;
     }
 }
 
-async fn maintain_until_restore(gateway: &Gateway) {
-    let fence = &gateway.groups.meta.fence;
+async fn maintain_until_restore(node: &Node) {
+    let fence = &node.meta.fence;
     let number = fence.opened().await;
     let maintain = async {
         let mut schedule = Schedule::default();
         loop {
-            round(gateway, &mut schedule).await;
+            round(node, &mut schedule).await;
             sleep(INTERVAL).await;
         }
     };
@@ -76,36 +61,39 @@ async fn maintain_until_restore(gateway: &Gateway) {
     }
 }
 
-async fn round(gateway: &Gateway, schedule: &mut Schedule) {
-    if let Some((service, ring)) = gateway.encryptor.kms_and_ring() {
-        let _round = gateway.encryptor.kms_round.lock().await;
+async fn round(node: &Node, schedule: &mut Schedule) {
+    if let Some((service, ring)) = node.encryptor.kms_and_ring() {
+        let _round = node.encryptor.kms_round.lock().await;
         let keys = MasterKeys {
-            gateway,
+            node,
             service,
             ring,
-            cluster: gateway.encryptor.data_keys.kms_cluster_id(),
+            cluster: node.encryptor.data_keys.kms_cluster_id(),
         };
         let failure = keys.maintain(schedule).await.err();
-        let stored = &mut gateway.encryptor.kms_state.lock().failure;
+        let stored = &mut node.encryptor.kms_state.lock().failure;
         match (&*stored, &failure) {
             (None, Some(reason)) => tracing::warn!(reason, "this node cannot use its KMS"),
             (Some(_), None) => tracing::info!("this node can use its KMS again"),
             _ => {}
         }
+        if let Some(reason) = &failure {
+            record_error(&"could not use the KMS", reason);
+        }
         *stored = failure;
     }
     schedule.rounds = schedule.rounds.wrapping_add(1);
-    retry_unreadable(gateway, schedule.rounds).await;
+    retry_unreadable(node, schedule.rounds).await;
 }
 
 /// Tries again to unwrap one of the data keys that were unavailable.
 ///
 /// This clears the warning in `squorum status` once the key is available again, even if no consumer
 /// is receiving through this node.
-async fn retry_unreadable(gateway: &Gateway, round_number: usize) {
-    let data_keys = &gateway.encryptor.data_keys;
+async fn retry_unreadable(node: &Node, round_number: usize) {
+    let data_keys = &node.encryptor.data_keys;
     let queues = data_keys.unreadable.queues().into_iter();
-    let checks = queues.map(|queue| async move { (queue, is_empty(gateway, queue).await) });
+    let checks = queues.map(|queue| async move { (queue, is_empty(node, queue).await) });
     let checked = join_all(checks).await;
     let names = data_keys
         .unreadable
@@ -118,11 +106,11 @@ async fn retry_unreadable(gateway: &Gateway, round_number: usize) {
 }
 
 /// Returns `true` if the queue is known to have no messages in any shard.
-async fn is_empty(gateway: &Gateway, queue: QueueId) -> bool {
-    let Ok(Some(queue)) = gateway.groups.meta.live_queue(queue) else {
+async fn is_empty(node: &Node, queue: QueueId) -> bool {
+    let Ok(Some(queue)) = node.meta.live_queue(queue) else {
         return true;
     };
-    let (messages, uncounted) = gateway.messages_of(&queue).await;
+    let (messages, uncounted) = node.gateway.messages_of(&queue).await;
     uncounted.is_empty() && messages.total() == 0
 }
 
@@ -142,7 +130,7 @@ pub(crate) fn service_key(
 }
 
 struct MasterKeys<'a> {
-    gateway: &'a Gateway,
+    node: &'a Node,
     service: &'a KmsOptions,
     ring: &'a MasterKeyRing,
     cluster: String,
@@ -150,13 +138,16 @@ struct MasterKeys<'a> {
 
 impl MasterKeys<'_> {
     async fn maintain(&self, schedule: &mut Schedule) -> Result<(), String> {
-        let stored = self.gateway.get::<KeyRecords>(&RecordKey::service_keys());
+        let stored = self
+            .node
+            .records
+            .get::<KeyRecords>(&RecordKey::service_keys());
         let stored = stored.map_err(|error| error.to_string())?;
         let stored = stored.unwrap_or_else(|| Record::new(KeyRecords::default()));
         let keys = &stored.value.keys;
         let mut checked = Ok(());
         if let Some(newest) = keys.last() {
-            let is_failing = self.gateway.encryptor.kms_failure().is_some();
+            let is_failing = self.node.encryptor.kms_failure().is_some();
             if !self.ring.has(&newest.id) {
                 let loaded = self.load_missing(keys).await;
                 loaded.map_err(|error| error.to_string())?;
@@ -168,7 +159,7 @@ impl MasterKeys<'_> {
         }
         // Rotate the master key even if the check failed. If the old KMS key was disabled too
         // early, rotating to a new key is how the cluster recovers.
-        if self.gateway.groups.meta.group.can_serve_locally() {
+        if self.node.meta.group.can_serve_locally() {
             self.rotate(stored, schedule).await?;
         }
         checked
@@ -198,7 +189,7 @@ impl MasterKeys<'_> {
             .decrypt(&key.encrypted, &self.cluster)
             .await?;
         if let Some(arn) = decrypted.kms_key_arn {
-            let arns = &mut self.gateway.encryptor.kms_state.lock().arns;
+            let arns = &mut self.node.encryptor.kms_state.lock().arns;
             arns.insert(key.id.clone(), arn);
         }
         self.ring.add(&key.id, &decrypted.key);
@@ -209,10 +200,11 @@ impl MasterKeys<'_> {
     /// it.
     fn is_in_use(&self, key: &ServiceKey) -> Result<bool, RecordError> {
         let encryption = self
-            .gateway
+            .node
+            .records
             .get::<EncryptionRecord>(&RecordKey::encryption())?;
         let current = encryption.map(|encryption| encryption.value.master_key);
-        let secrets = self.gateway.records.secrets_by_key()?;
+        let secrets = self.node.records.secrets_by_key()?;
         let mut names = secrets.into_iter().map(|(name, _)| name).chain(current);
         Ok(names.any(|name| name.split_once('/').is_some_and(|(id, _)| id == key.id)))
     }
@@ -241,7 +233,7 @@ impl MasterKeys<'_> {
         // the response. We could call `DescribeKey` instead, but that would require an additional
         // permission.
         let generated = self.generate().await?;
-        let arns = self.gateway.encryptor.kms_state.lock().arns.clone();
+        let arns = self.node.encryptor.kms_state.lock().arns.clone();
         if let (Some(old), Some(new)) = (arns.get(&newest.id), &generated.plaintext.kms_key_arn)
             && old != new
         {
@@ -258,13 +250,10 @@ impl MasterKeys<'_> {
     }
 
     fn all_members_use(&self, key_id: &str) -> bool {
-        let (view, members) = (
-            &self.gateway.cluster.view,
-            self.gateway.cluster.membership.get(),
-        );
-        let mut others = members.active().filter(|node| *node != view.node());
-        others.all(|node| {
-            let report = view.report(node);
+        let (view, members) = (&self.node.view, self.node.membership.get());
+        let mut others = members.active().filter(|member| *member != view.node());
+        others.all(|member| {
+            let report = view.report(member);
             report.is_some_and(|report| report.encryption.kms_key == key_id)
         })
     }
@@ -286,10 +275,10 @@ impl MasterKeys<'_> {
                 "the master key cannot be replaced more than {KEYS_MAX} times"
             ));
         }
-        let now = self.gateway.groups.meta.wall();
+        let now = self.node.meta.wall();
         keys.push(service_key(keys.len() + 1, self.service, generated, now));
         let change = Change::default().put(&RecordKey::service_keys(), &stored);
-        let changed = self.gateway.commit(change).await;
+        let changed = self.node.records.commit(change).await;
         changed.map_err(|error| format!("could not store the new master key: {error}"))
     }
 }

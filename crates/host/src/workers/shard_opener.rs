@@ -4,12 +4,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use squorum_cluster::{MembershipWatch, stopped};
+use squorum_cluster::tasks::debug_on_error;
 use squorum_meta::Command;
 use squorum_meta::RestoreState;
 use squorum_meta::command::PlacementChange;
 use squorum_node::error::{failed_read, unavailable};
-use squorum_node::operations::{Gateway, WeakGateway};
 use squorum_node::restore_fence::RestoreFence;
 use squorum_node::shards::Replica;
 use squorum_proto::queue::command::Operation;
@@ -18,54 +17,40 @@ use squorum_proto::queue::restore::Step;
 use squorum_proto::queue::{Done, Restore};
 use squorum_types::ShardId;
 use squorum_types::service::ServiceError;
-use tokio::sync::watch;
+
+use crate::node::Node;
 
 const INTERVAL: Duration = Duration::from_millis(100);
 
-pub(crate) struct ShardOpener {
-    pub(crate) gateway: WeakGateway,
-    pub(crate) membership: MembershipWatch,
-}
-
-impl ShardOpener {
-    pub(crate) async fn run(mut self, mut shutdown: watch::Receiver<bool>) {
-        loop {
-            tokio::select! {
-                biased;
-                () = stopped(&mut shutdown) => return,
-                () = self.round() => {}
-            }
-        }
-    }
-
-    async fn round(&mut self) {
-        let membership = self.membership.get();
-        let shards = membership.placement.shards();
+pub(super) async fn run(node: Arc<Node>) {
+    let mut membership = node.membership.clone();
+    loop {
+        let known = membership.get();
+        let shards = known.placement.shards();
         let closed = Vec::from_iter(shards.filter(|(_, it)| !it.is_open).map(|(id, _)| id));
         if closed.is_empty() {
-            return self.membership.changed().await;
+            membership.changed().await;
+            continue;
         }
         tokio::time::sleep(INTERVAL).await;
-        let Some(gateway) = self.gateway.get() else {
-            return;
-        };
         for id in closed {
-            if let Err(error) = open(&gateway, id).await {
-                tracing::debug!(shard = id.0, %error, "could not open a new shard; will retry");
-            }
+            debug_on_error(
+                "could not open a new shard; will retry",
+                open(&node, id).await,
+            );
         }
     }
 }
 
 /// Opens the shard if this node leads it and it accepts commands.
-async fn open(gateway: &Gateway, id: ShardId) -> Result<(), ServiceError> {
-    let meta = &gateway.groups.meta;
-    let is_ready = gateway.groups.shards.get(id).is_some_and(|shard| {
+async fn open(node: &Node, id: ShardId) -> Result<(), ServiceError> {
+    let meta = &node.meta;
+    let is_ready = node.shards.get(id).is_some_and(|shard| {
         let has_level = |it: Arc<Replica>| it.level() >= shard.context.required_level;
         shard.can_serve_locally() && shard.replica().is_some_and(has_level)
     });
     if is_ready {
-        adopt_restore(gateway, id).await?;
+        adopt_restore(node, id).await?;
         let open = Command::ChangePlacement(PlacementChange::OpenShard(id));
         meta.propose(&open).await?;
     }
@@ -74,8 +59,8 @@ async fn open(gateway: &Gateway, id: ShardId) -> Result<(), ServiceError> {
 
 /// Makes a shard that is not open yet accept commands that name the cluster's last restore. This
 /// must succeed before the shard is opened, and it fails while a restore is in progress.
-async fn adopt_restore(gateway: &Gateway, shard: ShardId) -> Result<(), ServiceError> {
-    let state = RestoreState::read(&gateway.groups.store).map_err(failed_read)?;
+async fn adopt_restore(node: &Node, shard: ShardId) -> Result<(), ServiceError> {
+    let state = RestoreState::read(&node.store).map_err(failed_read)?;
     if state.is_in_progress() {
         return Err(unavailable(RestoreFence::REASON));
     }
@@ -89,7 +74,7 @@ async fn adopt_restore(gateway: &Gateway, shard: ShardId) -> Result<(), ServiceE
         step: Some(Step::Cancel(Done {})),
     });
     let not_ready = || unavailable("the new shard is not ready");
-    let handle = gateway.groups.shards.get(shard).ok_or_else(not_ready)?;
+    let handle = node.shards.get(shard).ok_or_else(not_ready)?;
     match handle.session.propose(cancel).await.map(|it| it.kind) {
         Ok(Kind::Restore(_)) => Ok(()),
         _ => Err(not_ready()),

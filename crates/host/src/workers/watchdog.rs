@@ -7,17 +7,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use squorum_cluster::{ClusterView, stopped};
 use squorum_consensus::RaftGroup;
-use squorum_log::Log;
-use squorum_node::disk_admission::DiskAdmission;
-use squorum_node::proposals::MetaHandle;
-use squorum_node::shards::Shards;
 use squorum_types::measure::DurationCounts;
-use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::leadership_transfer::{Successors, transfer_all_leaderships};
+use crate::node::Node;
 
 /// If writing and syncing a log batch takes longer than this, the node reports that it is not ready
 /// and transfers leadership of its groups to other members.
@@ -34,81 +29,58 @@ const INTERVAL: Duration = Duration::from_millis(250);
 /// along with any sync that was in progress.
 const PAUSE_THRESHOLD: Duration = Duration::from_secs(1);
 
-pub(crate) struct Watchdog {
-    pub(crate) log: Log,
-    pub(crate) meta: MetaHandle,
-    pub(crate) shards: Shards,
-    pub(crate) view: ClusterView,
-    pub(crate) disks: Arc<DiskAdmission>,
-    pub(crate) on_fatal: Arc<dyn Fn(String) + Send + Sync>,
+pub(super) async fn run(node: Arc<Node>) {
+    let mut estimate = SyncEstimate::default();
+    let mut pauses = Pauses::default();
+    loop {
+        let sleep_started = Instant::now();
+        tokio::time::sleep(INTERVAL).await;
+        estimate.observe(node.log.sync_times());
+        let health = node.log.health();
+        let sync_in_progress =
+            pauses.exclude_pauses(health.sync_in_progress, sleep_started.elapsed());
+        // A full disk is not a reason to shut down, because the log waits for space
+        // indefinitely. Transfer leadership instead, since other nodes may have space.
+        if health
+            .out_of_space_for
+            .is_some_and(|time| time > SYNC_SLOW_MIN)
+        {
+            transfer_leaderships(&node).await;
+            continue;
+        }
+        if node.disks.standby.is_on() {
+            transfer_leaderships(&node).await;
+        }
+        match sync_in_progress {
+            Some(time) if time > SYNC_HUNG => {
+                (node.on_fatal)(format!(
+                    "syncing the write-ahead log has taken more than {} seconds",
+                    SYNC_HUNG.as_secs()
+                ));
+                return;
+            }
+            // This repeats at every check, so the node keeps no leadership until the sync
+            // completes.
+            Some(time) if time > estimate.slow_after() => transfer_leaderships(&node).await,
+            _ if node
+                .view
+                .fitness()
+                .is_some_and(|it| it.standing.is_impaired()) =>
+            {
+                transfer_all_leaderships(&node, Successors::Fit).await;
+            }
+            _ => {}
+        }
+    }
 }
 
-impl Watchdog {
-    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        let mut estimate = SyncEstimate::default();
-        let mut pauses = Pauses::default();
-        loop {
-            let sleep_started = Instant::now();
-            tokio::select! {
-                () = tokio::time::sleep(INTERVAL) => {}
-                () = stopped(&mut shutdown) => return,
-            }
-            estimate.observe(self.log.sync_times());
-            let health = self.log.health();
-            let sync_in_progress =
-                pauses.exclude_pauses(health.sync_in_progress, sleep_started.elapsed());
-            // A full disk is not a reason to shut down, because the log waits for space
-            // indefinitely. Transfer leadership instead, since other nodes may have space.
-            if health
-                .out_of_space_for
-                .is_some_and(|time| time > SYNC_SLOW_MIN)
-            {
-                self.transfer_leaderships(&mut shutdown).await;
-                continue;
-            }
-            if self.disks.standby.is_on() {
-                self.transfer_leaderships(&mut shutdown).await;
-            }
-            match sync_in_progress {
-                Some(time) if time > SYNC_HUNG => {
-                    (self.on_fatal)(format!(
-                        "syncing the write-ahead log has taken more than {} seconds",
-                        SYNC_HUNG.as_secs()
-                    ));
-                    return;
-                }
-                // This repeats at every check, so the node keeps no leadership until the sync
-                // completes.
-                Some(time) if time > estimate.slow_after() => {
-                    self.transfer_leaderships(&mut shutdown).await
-                }
-                _ if self
-                    .view
-                    .fitness()
-                    .is_some_and(|it| it.standing.is_impaired()) =>
-                {
-                    self.hand_over(Successors::Fit, &mut shutdown).await;
-                }
-                _ => {}
-            }
-        }
+async fn transfer_leaderships(node: &Node) {
+    let leads_meta = leads(&node.meta.group);
+    if !leads_meta && !node.shards.replicas().iter().any(|it| it.is_leader()) {
+        return;
     }
-
-    async fn transfer_leaderships(&self, shutdown: &mut watch::Receiver<bool>) {
-        let leads_meta = leads(&self.meta.group);
-        if !leads_meta && !self.shards.replicas().iter().any(|it| it.is_leader()) {
-            return;
-        }
-        tracing::warn!("the disk is full or unresponsive; transferring leadership to other nodes");
-        self.hand_over(Successors::Any, shutdown).await;
-    }
-
-    async fn hand_over(&self, successors: Successors, shutdown: &mut watch::Receiver<bool>) {
-        tokio::select! {
-            () = transfer_all_leaderships(&self.meta, &self.shards, &self.view, successors) => {}
-            () = stopped(shutdown) => {}
-        }
-    }
+    tracing::warn!("the disk is full or unresponsive; transferring leadership to other nodes");
+    transfer_all_leaderships(node, Successors::Any).await;
 }
 
 fn leads(group: &RaftGroup) -> bool {

@@ -14,8 +14,8 @@ impl Administration {
     /// Closes the peer port before the cluster gets access keys. Fails unless every member has a
     /// cluster secret or a certificate. During an upgrade, the port closes when that is finished.
     pub async fn close_peer_port(&self) -> Result<(), AdministrationError> {
-        let (members, groups) = (&self.node.members, &self.gateway.groups);
-        if !self.node.has_peer_port || requires_peer_tls(&groups.store).map_err(failed_read)? {
+        let members = &self.node.members;
+        if !self.node.has_peer_port || requires_peer_tls(&self.node.store).map_err(failed_read)? {
             return Ok(());
         }
         let (membership, own) = (members.membership.get(), members.node_id());
@@ -36,10 +36,10 @@ impl Administration {
         if !unprotected.is_empty() {
             return Err(AdministrationError::OpenPeerPort(unprotected));
         }
-        if !groups.meta.has_feature(Feature::ClusterSecret) {
+        if !self.node.meta.has_feature(Feature::ClusterSecret) {
             return Ok(());
         }
-        let records = &self.gateway.records;
+        let records = &self.node.records;
         match records.commit(require_peer_tls(records.now())).await {
             // A conflict means that another node has just written the record.
             Ok(()) | Err(ChangeError::Conflict) => Ok(()),

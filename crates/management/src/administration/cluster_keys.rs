@@ -27,10 +27,10 @@ impl Administration {
     /// Returns the cluster keys that are still valid. Fails if this node does not have the master
     /// key.
     pub fn cluster_keys(&self) -> Result<Vec<ClusterKeyInfo>, RecordError> {
-        let (gateway, mut keys) = (&self.gateway, Vec::new());
+        let (node, mut keys) = (&self.node, Vec::new());
         for purpose in KeyPurpose::ALL {
-            let ring = gateway.cluster_keys.key_ring(purpose)?.value;
-            let valid = cluster_keys::valid_keys(&ring, gateway.now());
+            let ring = node.cluster_keys.key_ring(purpose)?.value;
+            let valid = cluster_keys::valid_keys(&ring, node.records.now());
             keys.extend(valid.map(|key| ClusterKeyInfo {
                 purpose,
                 number: key.number,
@@ -48,7 +48,7 @@ impl Administration {
         purposes: &BTreeSet<KeyPurpose>,
         revoke: bool,
     ) -> Result<(), RotationError> {
-        let gateway = &self.gateway;
+        let node = &self.node;
         let mut keys = Vec::new();
         for purpose in purposes {
             keys.push((*purpose, self.generate_key(*purpose).await?));
@@ -56,17 +56,17 @@ impl Administration {
         let plan = |step: Step| {
             let mut change = Change::default();
             for (purpose, key) in &keys {
-                let mut ring = gateway.cluster_keys.key_ring(*purpose)?;
-                step(&mut ring.value, *purpose, key, revoke, gateway.now())?;
+                let mut ring = node.cluster_keys.key_ring(*purpose)?;
+                step(&mut ring.value, *purpose, key, revoke, node.records.now())?;
                 change = change.put(&purpose.record_key(), &ring);
             }
             Ok::<_, RotationError>((change, ()))
         };
-        gateway.update(|| plan(stage)).await?;
-        gateway.records.await_propagation().await?;
-        gateway.update(|| plan(activate)).await?;
+        node.records.update(|| plan(stage)).await?;
+        node.records.await_propagation().await?;
+        node.records.update(|| plan(activate)).await?;
         if revoke {
-            gateway.records.await_propagation().await?;
+            node.records.await_propagation().await?;
         }
         let names: Vec<_> = purposes.iter().copied().map(purpose_name).collect();
         tracing::info!(purposes = names.join(","), revoke, "rotated cluster keys");
@@ -74,9 +74,9 @@ impl Administration {
     }
 
     async fn generate_key(&self, purpose: KeyPurpose) -> Result<ClusterKey, RecordError> {
-        let gateway = &*self.gateway;
+        let node = &*self.node;
         let mut key = ClusterKey {
-            is_always_encrypted: is_always_encrypted(gateway)?,
+            is_always_encrypted: is_always_encrypted(&*node.records)?,
             ..ClusterKey::default()
         };
         if purpose == KeyPurpose::Sns {
@@ -84,7 +84,7 @@ impl Administration {
             let generated = generated.map_err(failed)?.map_err(failed)?;
             (key.secret, key.certificate) = (generated.private_key, generated.certificate);
         } else {
-            key.secret = cluster_keys::random_secret(gateway.entropy());
+            key.secret = cluster_keys::random_secret(node.records.entropy());
         }
         Ok(key)
     }

@@ -26,7 +26,7 @@ impl Administration {
     /// message was scanned.
     pub(super) async fn count_data_keys(&self) -> (BTreeMap<String, u64>, bool) {
         let deadline = Instant::now() + TOTAL_TIMEOUT;
-        let nodes = self.gateway.shard_leaders().await;
+        let nodes = self.node.gateway().shard_leaders().await;
         let mut scans = self.scan_shards(&nodes, deadline).await;
         let mut earlier = Scans::new();
         // Scanning only the target again is not enough, because the message may have moved on.
@@ -46,8 +46,8 @@ impl Administration {
             *counts.entry(key.name.clone()).or_default() += key.messages;
         }
         let is_scanned = |shard| scans.get(&shard).is_some_and(|scan| scan.is_complete);
-        let is_complete =
-            self.gateway.all_shards().all(is_scanned) && !has_missed_transfer(&scans, &earlier);
+        let is_complete = self.node.gateway().all_shards().all(is_scanned)
+            && !has_missed_transfer(&scans, &earlier);
         (counts, is_complete)
     }
 
@@ -59,7 +59,8 @@ impl Administration {
         let reads = by_node.into_iter().map(|(node, queries)| {
             timeout_at(
                 deadline,
-                self.gateway
+                self.node
+                    .gateway()
                     .read_node(node, ReplicaTopic::DataKeys, queries, deadline),
             )
         });

@@ -22,8 +22,8 @@ impl Administration {
                  automatically. Do not stop any other node until it has caught up.",
             )
         });
-        let full = self.gateway.disks.full_shards();
-        let shard_count = usize::from(self.gateway.groups.shards.count());
+        let full = self.node.disks.full_shards();
+        let shard_count = usize::from(self.node.shards.count());
         let rejection = full.first().map(|(_, reason)| {
             let scope = match full.len() {
                 count if count < shard_count => format!(" to {count} of {shard_count} shards"),
@@ -43,7 +43,7 @@ impl Administration {
             .escalate_if(true)
         });
         let rejection = rejection.or_else(|| {
-            let reason = self.gateway.disks.recent_rejection()?;
+            let reason = self.node.disks.recent_rejection()?;
             Some(Finding::new(
                 FindingKind::SendsRejected,
                 "some sends or publishes are being rejected because a disk is nearly full",

@@ -80,11 +80,7 @@ impl Administration {
     }
 
     fn unknown_key_findings(&self) -> impl Iterator<Item = Finding> {
-        let queues = self
-            .gateway
-            .encryptor
-            .queues_with_unknown_keys()
-            .into_iter();
+        let queues = self.node.encryptor.queues_with_unknown_keys().into_iter();
         queues.map(|queue| {
             Finding::new(
                 FindingKind::KmsKeyUnknown,
@@ -136,7 +132,7 @@ impl Administration {
 
     /// Returns the parts of the cluster that authentication and policies do not protect.
     pub(crate) fn security_gaps(&self) -> SecurityGaps {
-        let allows_secret = self.gateway.groups.meta.has_feature(Feature::ClusterSecret);
+        let allows_secret = self.node.meta.has_feature(Feature::ClusterSecret);
         let peer_port = match &self.node.peer_tls {
             _ if !self.node.has_peer_port => PeerPort::Protected,
             Some(tls) if tls.is_required() => PeerPort::Protected,

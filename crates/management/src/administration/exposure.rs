@@ -14,7 +14,7 @@ use squorum_records::{Record, RecordError, RecordKey, RecordKind, Records};
 use squorum_topics::TopicArn;
 
 use super::cluster_keys::failed;
-use squorum_node::operations::Gateway;
+use squorum_host::Node;
 use squorum_node::records::read_error;
 
 /// Maximum length of each list in a report.
@@ -54,11 +54,11 @@ impl Administration {
     ///
     /// Fails if this node does not have the master key.
     pub async fn exposure_report(&self) -> Result<ExposureReport, RecordError> {
-        let gateway = Arc::clone(&self.gateway);
+        let node = Arc::clone(&self.node);
         let report = tokio::task::spawn_blocking(move || {
             let mut scan = Scan {
-                encryption: gateway.get(&RecordKey::encryption())?,
-                gateway: &gateway,
+                encryption: node.records.get(&RecordKey::encryption())?,
+                node: &node,
                 report: ExposureReport::default(),
             };
             scan.report.encryption_start = scan.encryption.as_ref().map(|it| it.value.start());
@@ -72,7 +72,7 @@ impl Administration {
 }
 
 struct Scan<'a> {
-    gateway: &'a Gateway,
+    node: &'a Node,
     encryption: Option<Record<EncryptionRecord>>,
     report: ExposureReport,
 }
@@ -80,8 +80,8 @@ struct Scan<'a> {
 impl Scan<'_> {
     fn cluster_keys(&mut self) -> Result<(), RecordError> {
         for purpose in KeyPurpose::ALL {
-            let ring = self.gateway.cluster_keys.key_ring(purpose)?.value;
-            for key in cluster_keys::valid_keys(&ring, self.gateway.now()) {
+            let ring = self.node.cluster_keys.key_ring(purpose)?.value;
+            for key in cluster_keys::valid_keys(&ring, self.node.records.now()) {
                 let exposure =
                     exposure::cluster_key_exposure(self.encryption.as_ref(), purpose, key);
                 let number = key.number;
@@ -92,11 +92,11 @@ impl Scan<'_> {
     }
 
     fn access_keys(&mut self) -> Result<(), RecordError> {
-        for_each(self.gateway, RecordKind::Root, |root: Root| {
+        for_each(self.node, RecordKind::Root, |root: Root| {
             let owner = format!("arn:aws:iam::{}:root", root.account);
             self.add_access_keys(&owner, root.access_keys)
         })?;
-        for_each(self.gateway, RecordKind::User, |user: User| {
+        for_each(self.node, RecordKind::User, |user: User| {
             let owner = squorum_identities::user_arn(&user.entity.unwrap_or_default());
             self.add_access_keys(&owner, user.access_keys)
         })
@@ -106,7 +106,11 @@ impl Scan<'_> {
         for key in keys {
             // Skip the key if it has no owner record, which means that it was deleted while we were
             // scanning.
-            if let Some((revision, _)) = self.gateway.read(&RecordKey::access_key_owner(&key.id))? {
+            if let Some((revision, _)) = self
+                .node
+                .records
+                .read(&RecordKey::access_key_owner(&key.id))?
+            {
                 let exposure =
                     exposure::access_key_exposure(self.encryption.as_ref(), &key, revision);
                 let (id, owner) = (key.id, owner.to_owned());
@@ -127,8 +131,7 @@ impl Scan<'_> {
     fn digests(&mut self) -> Result<(), RecordError> {
         let mut after = None;
         loop {
-            let page =
-                read::queues(&self.gateway.groups.store, after, PAGE_ROWS).map_err(read_error)?;
+            let page = read::queues(&self.node.store, after, PAGE_ROWS).map_err(read_error)?;
             let Some(last) = page.last() else { break };
             after = Some(last.info.id);
             for queue in page.iter().map(|record| &record.info) {
@@ -137,7 +140,7 @@ impl Scan<'_> {
                 }
             }
         }
-        for_each(self.gateway, RecordKind::Topic, |topic: Topic| {
+        for_each(self.node, RecordKind::Topic, |topic: Topic| {
             let is_fifo = TopicArn::parse(&topic.arn).is_some_and(|arn| arn.is_fifo());
             if is_fifo && topic.deduplication_key == 0 {
                 self.add_unkeyed(topic.arn);
@@ -156,21 +159,20 @@ impl Scan<'_> {
 
 /// Calls `visit` for every record of the given kind, reading one page at a time.
 fn for_each<T: Message + Default>(
-    gateway: &Gateway,
+    node: &Node,
     kind: RecordKind,
     mut visit: impl FnMut(T) -> Result<(), RecordError>,
 ) -> Result<(), RecordError> {
     let all = RecordKey::all_of(kind);
     let (mut start, end) = (all.as_bytes().to_vec(), all.end());
     loop {
-        let page =
-            read::records(&gateway.groups.store, &start..&end, PAGE_ROWS).map_err(read_error)?;
+        let page = read::records(&node.store, &start..&end, PAGE_ROWS).map_err(read_error)?;
         let Some(last) = page.last() else {
             return Ok(());
         };
         start = [&last.key[..], &[0]].concat();
         for row in page {
-            let value = gateway.records.decrypt_row(&row.key, row.value)?;
+            let value = node.records.decrypt_row(&row.key, row.value)?;
             visit(T::decode(value).map_err(failed)?)?;
         }
     }

@@ -31,11 +31,11 @@ impl Administration {
         E: From<ServiceError>,
         F: Future<Output = Result<Checked<T>, E>>,
     {
-        let meta = &self.gateway.groups.meta;
-        let deadline = Instant::now() + self.gateway.time_limits().scale(RETRY_TIME);
+        let meta = &self.node.meta;
+        let deadline = Instant::now() + self.node.gateway().time_limits().scale(RETRY_TIME);
         while Instant::now() < deadline {
             meta.catch_up().await?;
-            let membership = self.node.members.membership.get();
+            let membership = self.node.membership.get();
             let version = membership.version;
             match check(membership).await? {
                 Checked::Done(value) => return Ok((Outcome::Done, value)),

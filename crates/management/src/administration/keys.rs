@@ -40,20 +40,22 @@ pub struct NodeKeys {
 
 impl Administration {
     pub fn key_overview(&self) -> Result<KeyOverview, RecordError> {
-        let gateway = &self.gateway;
-        let encryption = gateway.get::<EncryptionRecord>(&RecordKey::encryption())?;
+        let node = &self.node;
+        let encryption = node
+            .records
+            .get::<EncryptionRecord>(&RecordKey::encryption())?;
         let encryption = encryption.map(|encryption| encryption.value);
         let current = encryption.as_ref().map(|it| it.master_key.as_str());
         // Report our newest key as pending only if this node also has the cluster's current key. If
         // the current key is missing, we cannot tell which of the two keys is newer.
-        let pending = gateway.records.master_keys().filter(|keys| {
+        let pending = node.records.master_keys().filter(|keys| {
             current.is_none_or(|it| keys.newest() != it && keys.names().any(|name| name == it))
         });
         Ok(KeyOverview {
             pending_master_key: pending.map(|keys| keys.newest().to_owned()),
             nodes: self.node_keys(encryption.as_ref()),
             account_keys: self.account_keys(),
-            secrets: gateway.records.secrets_by_key()?,
+            secrets: node.records.secrets_by_key()?,
             encryption: encryption.map(|it| (it.master_key, Timestamp(it.begun_at_ms))),
         })
     }
@@ -75,7 +77,7 @@ impl Administration {
 
     fn account_keys(&self) -> Vec<(String, Timestamp)> {
         let all = RecordKey::all_of(RecordKind::AccountKey);
-        let keys = self.gateway.list::<AccountKey>(&all, None, KEYS_MAX);
+        let keys = self.node.records.list::<AccountKey>(&all, None, KEYS_MAX);
         // A node without the master key cannot list the account keys. In that case, leave them out
         // of the overview.
         let keys = keys.unwrap_or_default().into_iter();
@@ -92,12 +94,13 @@ impl Administration {
         &self,
         account: &AccountId,
     ) -> Result<Option<String>, squorum_records::ChangeError> {
-        self.gateway.encryptor.rotate_account_key(account).await
+        self.node.encryptor.rotate_account_key(account).await
     }
 
     pub(crate) fn encryption(&self) -> Option<EncryptionRecord> {
         let encryption = self
-            .gateway
+            .node
+            .records
             .get::<EncryptionRecord>(&RecordKey::encryption());
         encryption.ok().flatten().map(|record| record.value)
     }

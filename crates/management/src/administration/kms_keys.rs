@@ -50,12 +50,12 @@ impl Administration {
         scans_messages: bool,
     ) -> NeededKmsKeys {
         let mut needed = NeededKmsKeys::default();
-        let gateway = &self.gateway;
-        let records = gateway.get::<ServiceKeys>(&RecordKey::service_keys());
+        let node = &self.node;
+        let records = node.records.get::<ServiceKeys>(&RecordKey::service_keys());
         let Some(records) = records.ok().flatten() else {
             return needed;
         };
-        let arns = gateway.encryptor.kms_state.lock().arns.clone();
+        let arns = node.encryptor.kms_state.lock().arns.clone();
         let current = overview.encryption.iter().map(|(name, _)| name);
         let in_use = current.chain(overview.secrets.iter().map(|(name, _)| name));
         let in_use: Vec<_> = in_use.filter_map(|name| name.split('/').next()).collect();
@@ -74,7 +74,7 @@ impl Administration {
     }
 
     async fn add_keys_of_messages(&self, keys: &mut BTreeMap<String, KmsKeyUse>) -> MessageScan {
-        let gateway = &self.gateway;
+        let node = &self.node;
         let (counts, is_complete) = self.count_data_keys().await;
         let mut scan = MessageScan {
             is_complete,
@@ -85,10 +85,7 @@ impl Administration {
             if Instant::now() >= deadline {
                 return (None, count);
             }
-            let key = gateway
-                .encryptor
-                .data_keys
-                .get(&name, Duration::MAX, deadline);
+            let key = node.encryptor.data_keys.get(&name, Duration::MAX, deadline);
             (key.await.ok().and_then(|key| key.kms_key_arn), count)
         };
         let identified = stream::iter(counts).map(identify);

@@ -119,7 +119,7 @@ impl Administration {
         lost: NodeId,
         with: Option<NodeId>,
     ) -> Result<NodeId, AdministrationError> {
-        if self.node.members.membership.get().member(lost).is_none() {
+        if self.node.membership.get().member(lost).is_none() {
             return Err(AdmitRejection::NoSuchMember(lost).into());
         }
         if !self.becomes_unreachable(lost).await {
@@ -134,7 +134,7 @@ impl Administration {
         node: NodeId,
         fewer: FewerReplicas,
     ) -> Result<(), AdministrationError> {
-        if self.node.members.membership.get().is_removed(node) {
+        if self.node.membership.get().is_removed(node) {
             return Ok(());
         }
         self.wait_until_alive(node).await?;
@@ -161,7 +161,7 @@ impl Administration {
                 None => Err(AdmitRejection::NoSuchMember(node).into()),
                 Some(member) if member.state != MemberState::Leaving => Ok(Checked::Done(())),
                 // A lost member would block the groups that try to take it back.
-                Some(_) if !self.node.members.view.is_alive(node) => {
+                Some(_) if !self.node.view.is_alive(node) => {
                     Err(AdministrationError::CannotRejoin(node))
                 }
                 Some(_) => Ok(Checked::Propose(Command::CancelDrain(node), ())),
@@ -214,9 +214,9 @@ impl Administration {
     /// Waits briefly for `node` to be reported as alive. A node that has only just started may not
     /// have responded to us yet.
     async fn wait_until_alive(&self, node: NodeId) -> Result<(), AdministrationError> {
-        let mut alive = self.node.members.view.watch_alive();
+        let mut alive = self.node.view.watch_alive();
         let alive = alive.wait_for(|alive| alive.contains(&node));
-        match tokio::time::timeout(2 * self.gateway.time_limits().liveness(), alive).await {
+        match tokio::time::timeout(2 * self.node.gateway().time_limits().liveness(), alive).await {
             // `wait_for` cannot fail, because the view owns the sender and lives as long as the
             // node.
             Ok(_) => Ok(()),
@@ -227,9 +227,12 @@ impl Administration {
     /// Waits briefly for `node` to be reported as unreachable. A node that has only just failed is
     /// still considered alive until the liveness timeout expires.
     async fn becomes_unreachable(&self, node: NodeId) -> bool {
-        let unreachable = self.node.members.view.wait_until_unreachable(node);
-        let waited =
-            tokio::time::timeout(2 * self.gateway.time_limits().liveness(), unreachable).await;
+        let unreachable = self.node.view.wait_until_unreachable(node);
+        let waited = tokio::time::timeout(
+            2 * self.node.gateway().time_limits().liveness(),
+            unreachable,
+        )
+        .await;
         waited.is_ok()
     }
 
@@ -258,11 +261,7 @@ impl Administration {
                 node: joining.node,
                 address: joining.address,
                 replaces,
-                feature_level: self
-                    .gateway
-                    .groups
-                    .meta
-                    .admitted_level(joining.feature_level),
+                feature_level: self.node.meta.admitted_level(joining.feature_level),
             });
             Ok::<_, AdministrationError>(Checked::Propose(admit, joining.node))
         };

@@ -23,7 +23,6 @@ mod upgrade;
 use std::sync::Arc;
 
 use squorum_host::Node;
-use squorum_node::Gateway;
 
 pub(crate) use self::access::access_finding;
 pub use self::cluster_keys::ClusterKeyInfo;
@@ -43,6 +42,5 @@ pub use self::upgrade::UpgradeError;
 #[derive(Debug)]
 pub struct Administration {
     pub(crate) node: Arc<Node>,
-    pub(crate) gateway: Arc<Gateway>,
     pub(crate) resource_scan: ResourceScan,
 }

@@ -86,13 +86,13 @@ impl Administration {
         &self,
         assumptions: &Assumptions,
     ) -> Result<RebalanceForecast, PlacementError> {
-        let (membership, observed) = (self.node.members.membership.get(), self.observations());
+        let (membership, observed) = (self.node.membership.get(), self.observations());
         let assumed = self.assume(&membership, assumptions)?;
         let mut forecast = plan::forecast(&assumed, &observed);
         // The planner waits until a member counts as lost, but a stopped group needs attention now.
         for (group, _) in membership.placement.iter() {
             let is_listed = forecast.blocked.iter().any(|(it, _)| *it == group);
-            if !is_listed && !self.node.members.view.is_group_available(group) {
+            if !is_listed && !self.node.view.is_group_available(group) {
                 forecast.blocked.push((group, Obstacle::NoMajority));
             }
         }
@@ -147,7 +147,7 @@ impl Administration {
     fn observations(&self) -> Observations {
         let members = &self.node.members;
         Observations {
-            meta_leader: self.gateway.groups.meta.group.leadership().leader,
+            meta_leader: self.node.meta.group.leadership().leader,
             ..observe(members, &members.observed(), self.node.rebalance)
         }
     }
@@ -156,8 +156,8 @@ impl Administration {
     pub(super) async fn confirmed_membership(
         &self,
     ) -> Result<Arc<ClusterMembership>, PlacementError> {
-        self.gateway.groups.meta.catch_up().await?;
-        Ok(self.node.members.membership.get())
+        self.node.meta.catch_up().await?;
+        Ok(self.node.membership.get())
     }
 
     pub(super) async fn propose_placement(
@@ -165,7 +165,7 @@ impl Administration {
         change: PlacementChange,
     ) -> Result<(), PlacementError> {
         let command = Command::ChangePlacement(change);
-        match self.gateway.groups.meta.propose(&command).await? {
+        match self.node.meta.propose(&command).await? {
             Outcome::Done => Ok(()),
             Outcome::PlacementRejected(rejection) => Err(rejection.into()),
             other => Err(unexpected_outcome(&other).into()),

@@ -128,16 +128,14 @@ impl Administration {
         shard: ShardId,
         node: NodeId,
     ) -> Result<Option<Survivor>, RecoveryError> {
-        let gateway = &self.gateway;
-        let state = if node == self.node.members.view.node() {
+        let state = if node == self.node.view.node() {
             self.inspect_survivor(shard).ok()
         } else {
             let request = InspectSurvivorRequest {
                 shard: shard.0.into(),
             };
             let deadline = Instant::now() + INSPECT_TIMEOUT;
-            gateway
-                .cluster
+            self.node
                 .leaders
                 .inspect_survivor(node, request, deadline)
                 .await
@@ -158,9 +156,9 @@ impl Administration {
     /// Describes the local replica of `shard`. Fails if the node should be running one but is not, because
     /// a replica that is only restarting must not be taken for an empty one.
     pub(crate) fn inspect_survivor(&self, shard: ShardId) -> Result<SurvivorState, ServiceError> {
-        let replica = self.gateway.groups.shards.replica(shard);
-        let (node, group) = (self.gateway.cluster.view.node(), GroupId::for_shard(shard));
-        if replica.is_none() && !self.gateway.cluster.membership.get().holds(node, group) {
+        let replica = self.node.shards.replica(shard);
+        let (node, group) = (self.node.view.node(), GroupId::for_shard(shard));
+        if replica.is_none() && !self.node.membership.get().holds(node, group) {
             return Ok(SurvivorState::default());
         }
         let replica = replica.ok_or(unavailable("the replica is not running"))?;
@@ -168,11 +166,9 @@ impl Administration {
             return Ok(SurvivorState::default());
         };
         // The rows are inconsistent while a restore is loading them.
-        let statuses = match self.gateway.groups.meta.fence.is_closed() {
+        let statuses = match self.node.meta.fence.is_closed() {
             true => Vec::new(),
-            false => {
-                read_statuses(&self.gateway.groups.store.snapshot(), shard).map_err(failed_read)?
-            }
+            false => read_statuses(&self.node.store.snapshot(), shard).map_err(failed_read)?,
         };
         let counts = statuses.iter().map(|(_, it)| it.messages());
         let voters = replica.group.newest_membership().0.voters;

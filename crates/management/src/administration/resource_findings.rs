@@ -2,9 +2,9 @@
 
 use squorum_cluster::{Finding, FindingKind};
 use squorum_functions::records::each_mapping;
+use squorum_host::Node;
 use squorum_identities::{AccessState, Identities, OwnerRemovals, role_arn};
 use squorum_meta::read;
-use squorum_node::Gateway;
 use squorum_node::records::read_error;
 use squorum_policy::{Policy, PolicyKind};
 use squorum_proto::identity::Role;
@@ -40,19 +40,19 @@ impl Affected {
 }
 
 /// Reads the local replica, which takes time in proportion to the number of resources.
-pub(super) fn find(gateway: &Gateway) -> Result<Vec<Finding>, RecordError> {
-    let (state, mut findings) = (gateway.access_now()?.state, Vec::new());
+pub(super) fn find(node: &Node) -> Result<Vec<Finding>, RecordError> {
+    let (state, mut findings) = (node.records.access_now()?.state, Vec::new());
     if state != AccessState::Open {
-        findings.extend(trust_policies(gateway)?);
-        findings.extend(protections(gateway)?);
+        findings.extend(trust_policies(node)?);
+        findings.extend(protections(node)?);
     }
     if state == AccessState::Closed {
-        findings.extend(owners(gateway)?);
+        findings.extend(owners(node)?);
     }
     Ok(findings)
 }
 
-fn trust_policies(gateway: &Gateway) -> Result<Option<Finding>, RecordError> {
+fn trust_policies(node: &Node) -> Result<Option<Finding>, RecordError> {
     let key_of = |role: &Role| {
         let entity = role.entity.as_ref();
         let key =
@@ -61,7 +61,10 @@ fn trust_policies(gateway: &Gateway) -> Result<Option<Finding>, RecordError> {
         key.unwrap_or_else(|| RecordKey::new(RecordKind::Role, &[&[u8::MAX]]))
     };
     let mut roles = Affected::default();
-    for role in gateway.iterate(RecordKey::all_of(RecordKind::Role), key_of) {
+    for role in node
+        .records
+        .iterate(RecordKey::all_of(RecordKind::Role), key_of)
+    {
         let role = role?;
         if let Ok(policy) = Policy::parse(&role.trust_policy, PolicyKind::Trust)
             && let Some((entity, provider)) = role.entity.zip(policy.unrestricted_provider())
@@ -76,9 +79,9 @@ fn trust_policies(gateway: &Gateway) -> Result<Option<Finding>, RecordError> {
     ))
 }
 
-fn protections(gateway: &Gateway) -> Result<Option<Finding>, RecordError> {
-    let (mut resources, lacks_key) = (Affected::default(), !gateway.has_master_key());
-    for it in gateway.iterate(topic(""), |it: &Topic| topic(&it.arn)) {
+fn protections(node: &Node) -> Result<Option<Finding>, RecordError> {
+    let (mut resources, lacks_key) = (Affected::default(), !node.records.has_master_key());
+    for it in node.records.iterate(topic(""), |it: &Topic| topic(&it.arn)) {
         let it = it?;
         if lacks_key && it.attributes.contains_key("KmsMasterKeyId") {
             resources.add(format!("the KmsMasterKeyId of {}", it.arn));
@@ -89,7 +92,7 @@ fn protections(gateway: &Gateway) -> Result<Option<Finding>, RecordError> {
     }
     let (mut after, mut has_more) = (None, lacks_key);
     while has_more {
-        let page = read::queues(&gateway.groups.store, after, PAGE_ROWS).map_err(read_error)?;
+        let page = read::queues(&node.store, after, PAGE_ROWS).map_err(read_error)?;
         (after, has_more) = (page.last().map(|it| it.info.id), page.len() == PAGE_ROWS);
         let queues = page.iter().map(|it| &it.info);
         for queue in queues.filter(|it| it.attributes.kms_master_key_id.is_some()) {
@@ -104,12 +107,12 @@ fn protections(gateway: &Gateway) -> Result<Option<Finding>, RecordError> {
     ))
 }
 
-fn owners(gateway: &Gateway) -> Result<impl Iterator<Item = Finding>, RecordError> {
+fn owners(node: &Node) -> Result<impl Iterator<Item = Finding>, RecordError> {
     let (mut stopped, mut running) = (Affected::default(), Affected::default());
     let mut removals = OwnerRemovals::default();
-    for it in each_mapping(gateway) {
+    for it in each_mapping(&*node.records) {
         let it = it?;
-        if it.is_enabled && removals.is_removed(gateway, &it)? == Some(true) {
+        if it.is_enabled && removals.is_removed(&*node.records, &it)? == Some(true) {
             let (queue, function, owner) = (it.queue_arn, it.function_arn, it.principal);
             let text = format!("the mapping from {queue} to {function} (owned by {owner})");
             match it.stops_with_owner {

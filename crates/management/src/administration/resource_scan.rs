@@ -35,17 +35,14 @@ impl Administration {
         let Ok(mut last) = Arc::clone(&self.resource_scan.last).try_lock_owned() else {
             return;
         };
-        let (index, started_at) = (
-            self.gateway.groups.meta.group.applied_index(),
-            Instant::now(),
-        );
+        let (index, started_at) = (self.node.meta.group.applied_index(), Instant::now());
         if last.is_some_and(|(scanned, due_at)| scanned == index || started_at < due_at) {
             return;
         }
         let this = Arc::clone(self);
         let scan = spawn_blocking(move || {
             // The status already reports a node that cannot read its records.
-            let found = resource_findings::find(&this.gateway);
+            let found = resource_findings::find(&this.node);
             let due_at = Instant::now() + started_at.elapsed() * PAUSE_FACTOR;
             *last = Some((index.filter(|_| found.is_ok()), due_at));
             if let Ok(findings) = found {

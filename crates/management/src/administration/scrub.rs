@@ -31,22 +31,24 @@ impl Administration {
         // Gossip may not have told us about the latest request yet.
         for (_, report) in self.scrub_overview().await.members {
             let number = report.map_or(0, |it| it.requested_pass);
-            self.gateway.damage.observe_request(number);
+            self.node.damage.observe_request(number);
         }
-        self.gateway.observe_scrub_requests();
-        self.gateway.damage.request_pass()
+        self.node.gateway().observe_scrub_requests();
+        self.node.damage.request_pass()
     }
 
     pub async fn scrub_overview(&self) -> ScrubOverview {
-        let cluster = &self.gateway.cluster;
-        let deadline = Instant::now() + self.gateway.time_limits().scale(RPC_TIMEOUT);
-        let nodes = Vec::from_iter(cluster.membership.get().members.iter().map(|it| it.node));
+        let deadline = Instant::now() + self.node.gateway().time_limits().scale(RPC_TIMEOUT);
+        let nodes = Vec::from_iter(self.node.membership.get().members.iter().map(|it| it.node));
         let reads = nodes.into_iter().map(async |node| {
-            if node == cluster.view.node() {
+            if node == self.node.view.node() {
                 return (node, Some(self.local_scrub_report()));
             }
             let rpc = |mut it: Client| async move { it.read_damage(ReadDamageRequest {}).await };
-            let response = cluster.leaders.send_on(Lane::Request, node, deadline, rpc);
+            let response = self
+                .node
+                .leaders
+                .send_on(Lane::Request, node, deadline, rpc);
             (node, response.await.ok().and_then(|it| it.report))
         });
         let members = join_all(reads).await;
@@ -61,6 +63,6 @@ impl Administration {
     }
 
     pub(crate) fn local_scrub_report(&self) -> ScrubReport {
-        self.gateway.scrub_report(LISTED_MAX)
+        self.node.gateway().scrub_report(LISTED_MAX)
     }
 }

@@ -26,15 +26,15 @@ impl Administration {
     /// Nodes that run an older version can no longer join afterward. The shards adopt the new level
     /// asynchronously.
     pub async fn finish_upgrade(&self) -> Result<u32, UpgradeError> {
-        let reached = || self.gateway.groups.meta.level();
+        let reached = || self.node.meta.level();
         let wanted = self.node.feature_level;
         // Retry briefly, because a node that has just started may not have exchanged gossip with
         // the other members yet.
-        let deadline = Instant::now() + 2 * self.gateway.time_limits().liveness();
+        let deadline = Instant::now() + 2 * self.node.gateway().time_limits().liveness();
         while reached() < wanted {
             let Some(straggler) = straggler(&self.node.members.observed(), wanted) else {
                 let raise = Command::RaiseFeatureLevel(FeatureLevel::at(wanted));
-                self.gateway.groups.meta.propose(&raise).await?;
+                self.node.meta.propose(&raise).await?;
                 break;
             };
             if Instant::now() >= deadline {

@@ -52,10 +52,10 @@ pub(super) fn not_empty() -> BackupError {
 
 impl Backups {
     pub(super) fn check_compatible(&self, plan: &RestorePlan) -> Result<(), BackupError> {
-        let groups = &self.gateway.groups;
-        let levels = feature_levels(self.node.feature_level, &groups.meta, &groups.shards);
+        let node = &self.node;
+        let levels = feature_levels(self.node.feature_level, &node.meta, &node.shards);
         let needed = plan.feature_level;
-        let shard_count = self.gateway.cluster.shard_count;
+        let shard_count = self.node.shard_count;
         let reason = if needed > levels.supported {
             format!("the backup needs feature level {needed}; upgrade the nodes to a newer version")
         } else if needed > levels.meta {
@@ -92,12 +92,15 @@ impl Backups {
     /// Checks one replica of each shard, so that a mistaken restore normally does not interrupt
     /// clients. Each shard checks again when it is closed.
     pub(super) async fn check_empty(&self) -> Result<(), BackupError> {
-        let gateway = &self.gateway;
-        let reports = gateway.read_all_shards(ReplicaTopic::Usage).await;
+        let node = &self.node;
+        let reports = node.gateway().read_all_shards(ReplicaTopic::Usage).await;
         if reports.values().any(|report| report.has_held_messages) {
             return Err(not_empty());
         }
-        let mut open = gateway.all_shards().filter(|it| gateway.is_shard_open(*it));
+        let mut open = node
+            .gateway()
+            .all_shards()
+            .filter(|it| node.gateway().is_shard_open(*it));
         match open
             .find(|shard| !reports.contains_key(shard))
             .map(GroupId::for_shard)
@@ -112,18 +115,18 @@ impl Backups {
     /// Checks that every reachable member has the backup's master keys, or can get them from a KMS.
     pub(super) async fn check_keys(&self, plan: &RestorePlan) -> Result<(), BackupError> {
         let unwrapped = self.unwrap_keys(plan).await?.keys();
-        let gateway = &self.gateway;
-        let own_keys = gateway.records.master_keys().unwrap_or_default();
+        let node = &self.node;
+        let own_keys = node.records.master_keys().unwrap_or_default();
         let own_names = Vec::from_iter(own_keys.names().map(str::to_owned));
         let own = (
-            gateway.cluster.view.node(),
+            node.view.node(),
             own_names,
-            gateway.encryptor.kms_options.is_some(),
+            node.encryptor.kms_options.is_some(),
         );
-        let members = gateway.cluster.membership.get();
+        let members = node.membership.get();
         let reports = members
             .active()
-            .filter_map(|node| gateway.cluster.view.report(node));
+            .filter_map(|member| node.view.report(member));
         let others = reports.filter(|it| it.node != own.0);
         let others = others.map(|it| {
             (
@@ -151,12 +154,10 @@ impl Backups {
     }
 
     async fn unwrap_keys(&self, plan: &RestorePlan) -> Result<MasterKeyRing, BackupError> {
-        let (gateway, ring) = (&self.gateway, MasterKeyRing::default());
+        let (node, ring) = (&self.node, MasterKeyRing::default());
         for WrappedKey { id, ciphertext } in &plan.wrapped_keys {
-            let options = gateway.encryptor.kms_options.as_ref();
-            let kms = &options
-                .ok_or_else(|| lacks_kms(gateway.cluster.view.node()))?
-                .kms;
+            let options = node.encryptor.kms_options.as_ref();
+            let kms = &options.ok_or_else(|| lacks_kms(node.view.node()))?.kms;
             let decrypted = kms.decrypt(ciphertext, &plan.kms_cluster_id).await;
             let decrypted = decrypted.map_err(|error| {
                 let reason =

@@ -18,12 +18,12 @@ use squorum_node::error::unexpected_outcome;
 impl Backups {
     /// Gives the cluster the shards that the backup needs.
     pub(super) async fn grow_for(&self, plan: &RestorePlan) -> Result<(), BackupError> {
-        let membership = self.gateway.cluster.membership.get();
+        let membership = self.node.membership.get();
         let first = membership.placement.shard_count();
         if first >= plan.total_shard_count() {
             return Ok(());
         }
-        let is_alive = |node| self.gateway.cluster.view.is_alive(node);
+        let is_alive = |node| self.node.view.is_alive(node);
         let initial_voters =
             initial_voters(&membership, plan.total_shard_count() - first, is_alive);
         let first = ShardId(first);
@@ -36,13 +36,12 @@ impl Backups {
 
     async fn change_for_restore(&self, change: PlacementChange) -> Result<(), BackupError> {
         match self
-            .gateway
-            .groups
+            .node
             .meta
             .propose(&Command::ChangePlacement(change))
             .await?
         {
-            Outcome::Done => Ok(self.gateway.groups.meta.confirm().await?),
+            Outcome::Done => Ok(self.node.meta.confirm().await?),
             Outcome::PlacementRejected(rejection @ PlacementRejection::Invalid(_)) => {
                 Err(BackupError::Rejected(rejection.to_string()))
             }

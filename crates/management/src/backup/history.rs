@@ -13,7 +13,7 @@ use super::BackupError;
 impl Backups {
     /// Records that a backup of the given moment has been written completely.
     pub async fn record_backup(&self, taken_at: Timestamp) -> Result<(), BackupError> {
-        let records = &self.gateway.records;
+        let records = &self.node.records;
         let (key, taken_at_ms) = (RecordKey::last_backup(), taken_at.min(records.now()).0);
         let recorded = records.update(|| {
             let record = records.get::<LastBackup>(&key)?;
@@ -30,13 +30,13 @@ impl Backups {
 
     /// Returns the age of the last successful backup, or `None` if there has been none.
     pub fn backup_age(&self) -> Option<Duration> {
-        let now = self.gateway.records.now();
+        let now = self.node.records.now();
         Some(Duration::from_millis(now.ms_since(self.last_backup_at()?)))
     }
 
     /// Returns the moment that the last successful backup captured, or `None` if there has been none.
     pub fn last_backup_at(&self) -> Option<Timestamp> {
-        let records = &self.gateway.records;
+        let records = &self.node.records;
         let record = records
             .get::<LastBackup>(&RecordKey::last_backup())
             .ok()??;

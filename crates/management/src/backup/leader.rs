@@ -37,13 +37,13 @@ impl Backups {
     }
 
     async fn pause(&self, request: PauseGroupsRequest) -> Result<Vec<Position>, String> {
-        if self.gateway.disks.is_tight() {
+        if self.node.disks.is_tight() {
             return Err(DISK_TIGHT.to_owned());
         }
         let until = Instant::now() + Duration::from_millis(request.pause_ms_max).min(PAUSE_MAX);
         let mut pauses = Vec::new();
         for id in request.groups.into_iter().map(GroupId) {
-            let (replica, meta) = (self.replica_of_group(id)?, &self.gateway.groups.meta);
+            let (replica, meta) = (self.replica_of_group(id)?, &self.node.meta);
             let (leads, gate) = match &replica {
                 Some(shard) => (shard.group.can_serve_locally(), &shard.proposer.gate),
                 None => (meta.group.can_serve_locally(), &meta.gate),
@@ -58,7 +58,7 @@ impl Backups {
             return Err("its pending writes did not complete within the maximum pause".to_owned());
         }
 
-        let store = self.gateway.groups.store.clone();
+        let store = self.node.store.clone();
         let snapshot = self.snapshots.apply_on.run(move || store.snapshot()).await;
         let mut paused = Vec::new();
         for (id, pause) in pauses {
@@ -78,7 +78,7 @@ impl Backups {
             });
         }
         let positions = paused.iter().map(|group| group.position).collect();
-        let disks = Arc::downgrade(&self.gateway.disks);
+        let disks = Arc::downgrade(&self.node.disks);
         let is_disk_tight = move || disks.upgrade().is_some_and(|disks| disks.is_tight());
         let empty = request.empty_groups.into_iter().map(GroupId).collect();
         self.snapshots
@@ -95,7 +95,7 @@ impl Backups {
                     .into_iter()
                     .map(async |group| match self.replica_of_group(group.id)? {
                         Some(shard) => resume(&shard.group, group).await,
-                        None => resume(&self.gateway.groups.meta.group, group).await,
+                        None => resume(&self.node.meta.group, group).await,
                     });
             try_join_all(confirmations).await
         };
@@ -106,7 +106,7 @@ impl Backups {
     /// Returns the local replica of a shard's group, or `None` for the metadata group.
     fn replica_of_group(&self, id: GroupId) -> Result<Option<Arc<Replica>>, String> {
         let replica = id.shard().map(|shard| {
-            let replica = self.gateway.groups.shards.replica(shard);
+            let replica = self.node.shards.replica(shard);
             replica.ok_or_else(|| format!("it has no replica of {id}"))
         });
         replica.transpose()

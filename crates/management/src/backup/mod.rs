@@ -16,10 +16,10 @@
 //! the admin port and that place. See ADR 23 for the design.
 
 mod admission;
+mod capture;
 mod growth;
 mod history;
 mod leader;
-mod moment;
 mod restore;
 pub mod salvage;
 mod secrets;
@@ -32,13 +32,14 @@ use std::sync::Arc;
 
 use crate::monitor::Monitor;
 use squorum_host::Node;
-use squorum_node::Gateway;
 use squorum_store::StoreError;
 use squorum_types::service::ServiceError;
 use thiserror::Error;
 
 pub use self::admission::{RestorePlan, WrappedKey};
-pub use self::moment::{ChunkPage, ChunkPlace, Moment, PAUSE_DEFAULT, PAUSE_MAX, SnapshotId};
+pub use self::capture::{
+    ChunkPage, ChunkPlace, ClusterSnapshot, PAUSE_DEFAULT, PAUSE_MAX, SnapshotId,
+};
 pub use self::restore::{GroupProgress, RestoredKey};
 pub(crate) use self::snapshots::HeldSnapshots;
 use squorum_node::error::failed_read;
@@ -47,16 +48,14 @@ use squorum_node::requests::OperationError;
 /// Takes backups of the cluster and restores them.
 pub struct Backups {
     node: Arc<Node>,
-    gateway: Arc<Gateway>,
     monitor: Arc<Monitor>,
     pub(crate) snapshots: Arc<HeldSnapshots>,
 }
 
 impl Backups {
     pub(crate) fn new(node: Arc<Node>, monitor: Arc<Monitor>) -> Backups {
-        let snapshots = Arc::new(HeldSnapshots::new(node.gateway().groups.apply_on));
+        let snapshots = Arc::new(HeldSnapshots::new(node.apply_on));
         Backups {
-            gateway: Arc::clone(node.gateway()),
             node,
             monitor,
             snapshots,

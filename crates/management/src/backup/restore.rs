@@ -55,18 +55,18 @@ pub struct RestoredKey {
 impl Backups {
     /// Returns the state of the cluster's latest restore.
     pub async fn restore_state(&self) -> Result<RestoreState, BackupError> {
-        let groups = &self.gateway.groups;
-        groups.meta.confirm().await?;
-        Ok(RestoreState::read(&groups.store)?)
+        let node = &self.node;
+        node.meta.confirm().await?;
+        Ok(RestoreState::read(&node.store)?)
     }
 
     pub fn cluster_id(&self) -> ClusterId {
-        self.gateway.cluster.id
+        self.node.cluster_id
     }
 
     /// Reads the local replica, so the result is current only after [`Self::restore_state`].
     pub fn is_authentication_enabled(&self) -> Result<bool, BackupError> {
-        let access = self.gateway.records.access_now();
+        let access = self.node.records.access_now();
         let access = access.map_err(|error| BackupError::Unavailable(error.to_string()))?;
         Ok(access.state == AccessState::Closed)
     }
@@ -81,11 +81,11 @@ impl Backups {
             self.check_space(&plan)?;
         }
         self.check_keys(&plan).await?;
-        let gateway = &self.gateway;
+        let node = &self.node;
         self.grow_for(&plan).await?;
         // Do not close the cluster to clients until the new shards are running.
         try_join_all(
-            gateway
+            node.gateway()
                 .all_shards()
                 .map(|shard| self.raise_new_shard(shard)),
         )
@@ -120,7 +120,7 @@ impl Backups {
 
     /// Completes a closed shard that the backup does not have.
     async fn restore_empty(&self, number: u32, shard: ShardId) -> Result<(), BackupError> {
-        let (group, clock) = (GroupId::for_shard(shard), self.gateway.groups.meta.wall());
+        let (group, clock) = (GroupId::for_shard(shard), self.node.meta.wall());
         for _ in 0..CLEAR_STEPS_MAX {
             if self.prepare_group(number, group).await?.is_prepared {
                 return self.finish_shard(number, group, 0, clock.0).await;
@@ -199,10 +199,10 @@ impl Backups {
             chunk: u64::MAX,
             rows: Vec::new(),
         });
-        let gateway = &self.gateway;
-        let probes = gateway.all_shards().map(async |shard| {
+        let node = &self.node;
+        let probes = node.gateway().all_shards().map(async |shard| {
             // A shard that was added after the restore began adopts its number afterwards.
-            let may_be_new = !gateway.is_shard_open(shard);
+            let may_be_new = !node.gateway().is_shard_open(shard);
             self.raise_new_shard(shard).await?;
             match self.step_shard(shard, number, probe.clone()).await? {
                 progress if may_be_new && progress.number < number => Ok(()),
@@ -232,7 +232,7 @@ impl Backups {
 
     fn access_keys(&self) -> Result<Vec<RestoredKey>, BackupError> {
         let all = RecordKey::all_of(RecordKind::AccessKeyOwner);
-        let store = &self.gateway.groups.store;
+        let store = &self.node.store;
         let mut keys = Vec::new();
         for row in read::records(store, all.as_bytes()..&all.end(), LISTED_KEYS_MAX)? {
             let AccessKeyOwner { account, user } = typed::decode(row.value)?;
@@ -245,7 +245,7 @@ impl Backups {
 
     /// Returns the shard that a group replicates, or `None` for the metadata group.
     fn shard(&self, group: GroupId) -> Result<Option<ShardId>, BackupError> {
-        let mut shards = self.gateway.all_shards();
+        let mut shards = self.node.gateway().all_shards();
         match shards.find(|shard| GroupId::for_shard(*shard) == group) {
             None if group != GroupId::META => Err(BackupError::Rejected(format!(
                 "the cluster has no group {}",
@@ -256,13 +256,7 @@ impl Backups {
     }
 
     async fn step_meta(&self, step: MetaStep) -> Result<RestoreState, BackupError> {
-        match self
-            .gateway
-            .groups
-            .meta
-            .propose(&Command::Restore(step))
-            .await?
-        {
+        match self.node.meta.propose(&Command::Restore(step)).await? {
             Outcome::Restore(state) => Ok(state),
             Outcome::Rejected(rejection) => Err(BackupError::Rejected(rejection.to_string())),
             other => Err(unexpected_outcome(&other).into()),
@@ -274,8 +268,8 @@ impl Backups {
         number: u32,
         step: Step,
     ) -> Result<Vec<RestoreProgress>, BackupError> {
-        let gateway = &self.gateway;
-        let steps = gateway.all_shards().map(async |shard| {
+        let node = &self.node;
+        let steps = node.gateway().all_shards().map(async |shard| {
             self.raise_new_shard(shard).await?;
             self.step_shard(shard, number, step.clone()).await
         });

@@ -13,13 +13,13 @@ use super::{BackupError, Backups};
 impl Backups {
     /// Fails unless the cluster has started to use a master key. This reads a single record.
     pub fn check_encryption(&self) -> Result<(), BackupError> {
-        let record = self.gateway.read(&RecordKey::encryption());
+        let record = self.node.records.read(&RecordKey::encryption());
         refuse_if(record.map_err(unavailable)?.is_none())
     }
 
     /// Fails unless a master key encrypts every stored secret.
     pub fn check_stored_secrets(&self) -> Result<(), BackupError> {
-        let counts = self.gateway.records.secrets_by_key().map_err(unavailable)?;
+        let counts = self.node.records.secrets_by_key().map_err(unavailable)?;
         refuse_if(counts.iter().any(|(master_key, _)| master_key.is_empty()))
     }
 

@@ -14,13 +14,12 @@ impl Backups {
     /// Gives a shard that is not open yet the cluster's feature level, without which it would reject
     /// the steps of a restore.
     pub(super) async fn raise_new_shard(&self, shard: ShardId) -> Result<(), BackupError> {
-        if self.gateway.is_shard_open(shard) {
+        if self.node.gateway().is_shard_open(shard) {
             return Ok(());
         }
-        let level = self.gateway.groups.meta.level();
+        let level = self.node.meta.level();
         let handle = self
-            .gateway
-            .groups
+            .node
             .shards
             .get(shard)
             .ok_or_else(|| not_running(shard))?;
@@ -37,8 +36,7 @@ impl Backups {
         step: Step,
     ) -> Result<RestoreProgress, BackupError> {
         let handle = self
-            .gateway
-            .groups
+            .node
             .shards
             .get(shard)
             .ok_or_else(|| not_running(shard))?;

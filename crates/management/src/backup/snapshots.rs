@@ -8,7 +8,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use squorum_backup::chunk::{self, Piece};
 use squorum_consensus::ApplyOn;
-use squorum_node::Gateway;
+use squorum_host::Node;
 use squorum_node::damage::RepairOutcome;
 use squorum_proto::gateway::{ChunksRequest, ListChunksResponse, ListedChunk, ReadChunkResponse};
 use squorum_store::{StoreError, View};
@@ -142,7 +142,7 @@ impl HeldSnapshots {
     /// so a repair only benefits the next one.
     pub(crate) async fn list_chunks(
         &self,
-        gateway: &Gateway,
+        node: &Node,
         request: ChunksRequest,
     ) -> ListChunksResponse {
         let listed = self.read(request, |read, group, start| {
@@ -157,7 +157,7 @@ impl HeldSnapshots {
             Ok((chunks, stubs, next))
         });
         let ((chunks, stubs, next), failure) = or_failure(listed.await);
-        let outcomes = gateway.repair(&stubs).await;
+        let outcomes = node.gateway().repair(&stubs).await;
         let is_needed =
             |it: &RepairOutcome| matches!(it, RepairOutcome::Lost | RepairOutcome::Unanswered);
         ListChunksResponse {

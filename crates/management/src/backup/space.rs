@@ -25,8 +25,8 @@ impl Backups {
     /// Checks that every node has space for its share of the backup, assuming even shares and equal
     /// settings. A restore that ran out of space would leave the cluster closed to clients.
     pub(super) fn check_space(&self, plan: &RestorePlan) -> Result<(), BackupError> {
-        let gateway = &self.gateway;
-        let membership = gateway.cluster.membership.get();
+        let node = &self.node;
+        let membership = node.membership.get();
         let members = membership.active().count().max(1);
         let replicas = membership.placement.factor().get().min(members);
         let share_bytes = plan.bytes.saturating_mul(replicas as u64) / members as u64;
@@ -34,13 +34,13 @@ impl Backups {
         let stored_bytes = share_bytes
             .saturating_add(share_bytes / OVERHEAD_SHARE)
             .saturating_add(plan.metadata_bytes);
-        let store = &gateway.groups.store;
+        let store = &node.store;
         let needed_bytes = needed_bytes(
             stored_bytes,
             store.disk_needs(),
             store.disk_needs_growth_bytes(),
         );
-        let disks = gateway.disks.usable_bytes().into_iter();
+        let disks = node.disks.usable_bytes().into_iter();
         match disks.min_by_key(|(_, usable_bytes)| *usable_bytes) {
             Some((node, usable_bytes)) if usable_bytes < needed_bytes => {
                 let for_each = if replicas < members {
@@ -68,11 +68,7 @@ impl Backups {
     ) -> Result<(), BackupError> {
         let deadline = Instant::now() + WAIT_MAX;
         for part in chunk.chunks(PART_BYTES) {
-            while let Err(error) = self
-                .gateway
-                .disks
-                .admit(shard, EMPTY_QUEUE, part.len() as u64)
-            {
+            while let Err(error) = self.node.disks.admit(shard, EMPTY_QUEUE, part.len() as u64) {
                 if Instant::now() >= deadline {
                     return Err(error.into());
                 }

@@ -16,17 +16,13 @@ impl Inspector {
     /// Collects the denials that each member has recorded, newest first. Also returns the IDs of
     /// any members that did not respond.
     pub async fn denials(&self) -> (Vec<ObservedDenial>, Vec<NodeId>) {
-        let own = self.gateway.cluster.view.node();
-        let deadline = Instant::now() + self.gateway.time_limits().scale(TIMEOUT);
-        let members: Vec<NodeId> = self.gateway.cluster.membership.get().active().collect();
+        let own = self.node.view.node();
+        let deadline = Instant::now() + self.node.gateway().time_limits().scale(TIMEOUT);
+        let members: Vec<NodeId> = self.node.membership.get().active().collect();
         let others = members.into_iter().filter(|node| *node != own);
-        let requests = others.map(async |node| {
-            (
-                node,
-                self.gateway.cluster.leaders.denials(node, deadline).await,
-            )
-        });
-        let (mut denials, mut unresponsive) = (self.gateway.activity.denials.read(), Vec::new());
+        let requests =
+            others.map(async |node| (node, self.node.leaders.denials(node, deadline).await));
+        let (mut denials, mut unresponsive) = (self.node.denials.read(), Vec::new());
         for (node, response) in join_all(requests).await {
             match response {
                 Ok(response) => denials.extend(response.into_iter().map(from_proto)),

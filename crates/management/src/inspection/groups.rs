@@ -81,18 +81,18 @@ impl Inspector {
         partition: PartitionId,
         request: ListGroupsRequest,
     ) -> Result<GroupList, ServiceError> {
-        let deadline = self.gateway.request_deadline();
+        let deadline = self.node.gateway().request_deadline();
         let local = || self.list_groups_locally(partition, request.clone(), deadline);
         let remote = async |leader| {
             let list = self
-                .gateway
-                .cluster
+                .node
                 .leaders
                 .list_groups(leader, request.clone(), deadline);
             list.await.map(Some)
         };
         let list = self
-            .gateway
+            .node
+            .gateway()
             .query_leader(partition, deadline, local, remote);
         list.await?.ok_or(unavailable(TOO_MANY_PEEKS))
     }
@@ -105,7 +105,8 @@ impl Inspector {
         deadline: Instant,
     ) -> Result<Option<GroupList>, Option<NodeId>> {
         let read = move |store: &StateStore, shard| read(store, shard, partition, &request);
-        self.gateway
+        self.node
+            .gateway()
             .inspect_as_leader(partition, deadline, read)
             .await
     }

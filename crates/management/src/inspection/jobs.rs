@@ -17,7 +17,8 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 impl Inspector {
     /// Returns one page of the jobs that this node runs.
     pub(crate) fn local_jobs(&self, request: &ReadJobsRequest) -> Vec<JobReport> {
-        self.gateway
+        self.node
+            .gateway()
             .push_activity()
             .jobs(&request.prefix, &request.after, PAGE_LENGTH)
     }
@@ -25,10 +26,10 @@ impl Inspector {
     /// Collects the jobs whose IDs start with `prefix` from all members, each with its runner. The
     /// jobs of a member that does not respond are missing from the result.
     pub async fn jobs(&self, prefix: &str) -> Vec<(NodeId, JobReport)> {
-        let members = Vec::from_iter(self.gateway.cluster.membership.get().active());
+        let members = Vec::from_iter(self.node.membership.get().active());
         let alive = members
             .into_iter()
-            .filter(|node| self.gateway.cluster.view.is_alive(*node));
+            .filter(|node| self.node.view.is_alive(*node));
         let requests = alive.map(|node| self.jobs_of(node, prefix));
         join_all(requests).await.concat()
     }
@@ -36,7 +37,7 @@ impl Inspector {
     async fn jobs_of(&self, node: NodeId, prefix: &str) -> Vec<(NodeId, JobReport)> {
         let (mut jobs, deadline) = (
             Vec::<(NodeId, JobReport)>::new(),
-            Instant::now() + self.gateway.time_limits().scale(TIMEOUT),
+            Instant::now() + self.node.gateway().time_limits().scale(TIMEOUT),
         );
         loop {
             let request = ReadJobsRequest {
@@ -46,15 +47,10 @@ impl Inspector {
                     .map(|(_, job)| job.id.clone())
                     .unwrap_or_default(),
             };
-            let page = match node == self.gateway.cluster.view.node() {
+            let page = match node == self.node.view.node() {
                 true => self.local_jobs(&request),
                 false => {
-                    let page = self
-                        .gateway
-                        .cluster
-                        .leaders
-                        .jobs(node, request, deadline)
-                        .await;
+                    let page = self.node.leaders.jobs(node, request, deadline).await;
                     page.unwrap_or_default()
                 }
             };

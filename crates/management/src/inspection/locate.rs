@@ -30,26 +30,27 @@ impl Inspector {
             region,
             name,
         };
-        let queue = self.gateway.groups.meta.find(&key).await?;
+        let queue = self.node.meta.find(&key).await?;
         let active_count = (!queue.attributes.is_fifo()).then(|| queue.active_partitions());
-        let places = queue.partitions(self.gateway.cluster.shard_count).map(
-            async |Partition { id, shard }| {
-                let leader = match self.gateway.groups.shards.get(shard) {
-                    // A leader that has lost its majority still considers itself the leader.
-                    Some(handle) if handle.is_available() => handle.find_leader().await,
-                    _ => None,
-                };
-                PartitionPlacement {
-                    partition: id.index,
-                    is_active: active_count.map(|count| id.index < count),
-                    shard,
-                    leader: leader
-                        // Ignore a leader that we cannot reach. A replica that is cut off from the
-                        // cluster keeps reporting the last leader that it saw.
-                        .filter(|leader| self.gateway.cluster.view.is_alive(*leader)),
-                }
-            },
-        );
+        let places =
+            queue
+                .partitions(self.node.shard_count)
+                .map(async |Partition { id, shard }| {
+                    let leader = match self.node.shards.get(shard) {
+                        // A leader that has lost its majority still considers itself the leader.
+                        Some(handle) if handle.is_available() => handle.find_leader().await,
+                        _ => None,
+                    };
+                    PartitionPlacement {
+                        partition: id.index,
+                        is_active: active_count.map(|count| id.index < count),
+                        shard,
+                        leader: leader
+                            // Ignore a leader that we cannot reach. A replica that is cut off from the
+                            // cluster keeps reporting the last leader that it saw.
+                            .filter(|leader| self.node.view.is_alive(*leader)),
+                    }
+                });
         Ok(join_all(places).await)
     }
 }

@@ -11,7 +11,7 @@ mod selected;
 
 use std::sync::Arc;
 
-use squorum_node::Gateway;
+use squorum_host::Node;
 
 pub use self::groups::{GroupOverview, GroupPosition, GroupsOverview};
 pub use self::locate::PartitionPlacement;
@@ -21,5 +21,5 @@ pub use self::selected::{DeadLetterSource, MessageAddress, Selection, SelectionR
 /// Reads from the leaders of a queue's partitions and from the other members.
 #[derive(Debug)]
 pub struct Inspector {
-    pub(crate) gateway: Arc<Gateway>,
+    pub(crate) node: Arc<Node>,
 }

@@ -39,7 +39,7 @@ impl Inspector {
         position: PeekPosition,
         count_max: usize,
     ) -> Result<PeekPage, ServiceError> {
-        if self.gateway.encryptor.missing_master_key().is_some() {
+        if self.node.encryptor.missing_master_key().is_some() {
             return Err(unavailable(
                 "this node does not have the cluster's current master key",
             ));
@@ -97,19 +97,15 @@ impl Inspector {
 
 impl Inspector {
     async fn peek_partition(&self, query: &PeekQuery) -> Result<Peeked, ServiceError> {
-        let deadline = self.gateway.request_deadline();
+        let deadline = self.node.gateway().request_deadline();
         let local = || self.peek_locally(query, deadline);
         let remote = async |leader| {
-            let peeked = self
-                .gateway
-                .cluster
-                .leaders
-                .peek(leader, query, deadline)
-                .await;
+            let peeked = self.node.leaders.peek(leader, query, deadline).await;
             peeked.map(Some)
         };
         let result = self
-            .gateway
+            .node
+            .gateway()
             .query_leader(query.partition, deadline, local, remote);
         result.await?.ok_or(unavailable(TOO_MANY_PEEKS))
     }
@@ -147,7 +143,8 @@ impl Inspector {
                 bounds(count_max),
             )
         };
-        self.gateway
+        self.node
+            .gateway()
             .inspect_as_leader(partition, deadline, read)
             .await
     }
@@ -161,12 +158,12 @@ impl Inspector {
     ) -> Result<PeekedMessage, DecryptError> {
         let fifo = queue.attributes.is_fifo();
         let (envelope, sent_at) = self
-            .gateway
+            .node
             .encryptor
             .decrypt_message(queue, &row.message, kms_deadline)
             .await?;
         let labels = row.message.fields().unwrap_or_default();
-        let cause = (self.gateway.encryptor).decode_cause(queue, labels.cause, kms_deadline);
+        let cause = (self.node.encryptor).decode_cause(queue, labels.cause, kms_deadline);
         Ok(PeekedMessage {
             cause: cause.await,
             subscription: labels

@@ -18,12 +18,12 @@ use super::diagnosis::{Evidence, WAIT_MAX, diagnose};
 use super::inspection::Inspections;
 use super::members::Members;
 use super::reports::Responses;
-use super::survey::{LastKnown, Survey};
+use super::shard_totals::{LastKnown, ShardTotals};
 use super::{
     Backlogs, Diagnosis, FEW_QUEUES, Freshness, QueueOverview, QueuesOverview, Subscribers, wire,
 };
+use squorum_host::Node;
 use squorum_node::error::{failed_read, internal};
-use squorum_node::operations::Gateway;
 use squorum_node::traffic;
 
 /// The time for which a subscription without a backlog is reported after its last failure.
@@ -49,17 +49,17 @@ pub(super) struct Collector {
 impl Collector {
     pub(super) fn collect(
         &mut self,
-        gateway: &Gateway,
+        node: &Node,
         started_at: Instant,
         responses: Responses,
-        survey: Survey,
+        totals: ShardTotals,
         freshness: Freshness,
     ) -> Result<QueuesOverview, ServiceError> {
         let silent = responses.iter().filter(|(_, report)| report.is_none());
         let unresponsive = silent.map(|(node, _)| *node).collect();
         self.members.update(responses, started_at);
-        self.update_catalog(gateway, freshness)?;
-        let (now, messages) = (gateway.groups.meta.wall(), survey.messages);
+        self.update_catalog(node, freshness)?;
+        let (now, messages) = (node.meta.wall(), totals.messages);
         let first = *self.first.get_or_insert(now);
         let failing_jobs = self.failing_jobs(&messages, now);
         let mappings = failing_jobs.iter().filter(|job| !job.queue_arn.is_empty());
@@ -85,7 +85,7 @@ impl Collector {
                 traffic: &traffic,
                 unfinished: inspection.map_or(&[], |it| &it.unfinished),
                 processing_time: inspection.map_or(WAIT_MAX, |it| it.processing_time),
-                expired: survey.expiries.get(&id).copied(),
+                expired: totals.expiries.get(&id).copied(),
                 dead_letters,
                 failing_mapping: mappings.get(&id).copied(),
                 stalled_move: stalls.get(&id).copied(),
@@ -110,7 +110,7 @@ impl Collector {
             failing_jobs,
             drops: self.members.drops(),
             unresponsive,
-            uncounted_shards: survey.uncounted,
+            uncounted_shards: totals.uncounted,
             backlogs: Arc::new(messages),
             at: now,
             started_at,
@@ -122,12 +122,12 @@ impl Collector {
     /// Builds an overview from a recorder's conclusions and the local catalog.
     pub(super) fn adopt(
         &mut self,
-        gateway: &Gateway,
+        node: &Node,
         started_at: Instant,
         recorded: ReadOverviewResponse,
         freshness: Freshness,
     ) -> Result<QueuesOverview, ServiceError> {
-        self.update_catalog(gateway, freshness)?;
+        self.update_catalog(node, freshness)?;
         let (mut backlogs, mut problems) = (Backlogs::new(), HashMap::<_, Vec<_>>::new());
         for backlog in &recorded.backlogs {
             backlogs
@@ -166,22 +166,18 @@ impl Collector {
         })
     }
 
-    fn update_catalog(
-        &mut self,
-        gateway: &Gateway,
-        freshness: Freshness,
-    ) -> Result<(), ServiceError> {
-        let version = metadata_version(gateway);
+    fn update_catalog(&mut self, node: &Node, freshness: Freshness) -> Result<(), ServiceError> {
+        let version = metadata_version(node);
         // A client can be told about its change shortly before the version advances.
         let is_exact = freshness == Freshness::Current && self.catalog.entries.len() <= FEW_QUEUES;
         if is_exact || version != self.catalog.version {
             let mut subscribers = Arc::clone(&self.catalog.subscribers);
-            let revision = gateway.records.revision();
+            let revision = node.records.revision();
             if subscribers.revision != revision {
-                let read = Subscribers::read(gateway, revision);
+                let read = Subscribers::read(&*node.records, revision);
                 subscribers = Arc::new(read.map_err(|error| internal(&error.to_string()))?);
             }
-            let read = Catalog::read(&gateway.groups.store, version, subscribers);
+            let read = Catalog::read(&node.store, version, subscribers);
             self.catalog = read.map_err(failed_read)?;
             self.members.retain(&self.catalog.ids);
         }

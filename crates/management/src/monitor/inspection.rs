@@ -9,9 +9,9 @@ use squorum_types::names::PROCESSING_TIME_TAG;
 use squorum_types::service::ServiceError;
 
 use super::diagnosis::WAIT_MAX;
-use super::survey::Survey;
+use super::shard_totals::ShardTotals;
 use super::{StuckMessage, wire};
-use squorum_node::operations::Gateway;
+use squorum_host::Node;
 use squorum_node::operations::replica_reads::Queries;
 
 /// Maximum number of pairs of a queue and a shard to inspect for one overview. If more are
@@ -41,15 +41,15 @@ impl Inspections {
     /// Inspects the queues that have redelivered messages, or old messages and some in flight.
     pub(super) async fn update(
         &mut self,
-        gateway: &Gateway,
-        survey: &Survey,
+        node: &Node,
+        totals: &ShardTotals,
     ) -> Result<(), ServiceError> {
         let (mut queries, mut results) = (Queries::new(), BTreeMap::new());
-        for queue in self.choose(survey) {
-            for shard in survey.shards_of(queue) {
+        for queue in self.choose(totals) {
+            for shard in totals.shards_of(queue) {
                 queries.entry(shard).or_default().push(queue);
             }
-            let tags = gateway.groups.meta.tags(queue)?.unwrap_or_default();
+            let tags = node.meta.tags(queue)?.unwrap_or_default();
             // A value that is below the default or is not a whole number is ignored.
             let tag = tags.get(PROCESSING_TIME_TAG);
             let seconds = tag.and_then(|it| it.trim().parse().ok());
@@ -59,7 +59,10 @@ impl Inspections {
             };
             results.insert(queue, inspection);
         }
-        let reports = gateway.read_shards(ReplicaTopic::Unfinished, queries).await;
+        let reports = node
+            .gateway()
+            .read_shards(ReplicaTopic::Unfinished, queries)
+            .await;
         for message in reports.into_values().flat_map(|report| report.unfinished) {
             if let Some(inspection) = results.get_mut(&QueueId(message.queue)) {
                 inspection.unfinished.push(wire::decode_stuck(message));
@@ -71,8 +74,8 @@ impl Inspections {
 
     /// Returns the suspicious queues whose turn it is, and forgets those that are no longer
     /// suspicious.
-    fn choose(&mut self, survey: &Survey) -> Vec<QueueId> {
-        let slow = survey.messages.iter().filter(|(queue, messages)| {
+    fn choose(&mut self, totals: &ShardTotals) -> Vec<QueueId> {
+        let slow = totals.messages.iter().filter(|(queue, messages)| {
             // A message in its retry delay counts as delayed, and can block visible ones.
             let was_received = messages.in_flight > 0
                 || (messages.delayed > 0 && messages.visible > 0)
@@ -82,7 +85,7 @@ impl Inspections {
             was_received && messages.oldest_age >= Some(WAIT_MAX)
         });
         let mut suspicious = BTreeSet::from_iter(slow.map(|(queue, _)| *queue));
-        suspicious.extend(&survey.suspects);
+        suspicious.extend(&totals.suspects);
         self.results.retain(|queue, _| suspicious.contains(queue));
 
         let (next, mut budget, mut chosen) = (QueueId(self.next), INSPECTIONS_MAX, Vec::new());
@@ -92,7 +95,7 @@ impl Inspections {
                 break;
             }
             chosen.push(queue);
-            budget = budget.saturating_sub(survey.shards_of(queue).count().max(1));
+            budget = budget.saturating_sub(totals.shards_of(queue).count().max(1));
         }
         chosen
     }

@@ -8,7 +8,7 @@ use super::QueueMessages;
 use squorum_proto::gateway::ReplicaTopic;
 use squorum_types::{QueueId, ShardId};
 
-use super::survey::Survey;
+use super::shard_totals::ShardTotals;
 use squorum_node::operations::replica_reads::reports::all_backlogs;
 use squorum_node::shards::Replica;
 
@@ -19,16 +19,20 @@ impl Monitor {
     /// Returns the message counts of all queues, and the shards that are missing from them because
     /// none of their replicas responded.
     pub async fn backlogs(&self) -> (Backlogs, Vec<ShardId>) {
-        let reports = self.gateway.read_all_shards(ReplicaTopic::Overview).await;
-        let survey = Survey::new(&reports, self.open_shards());
-        (survey.messages, survey.uncounted)
+        let reports = self
+            .node
+            .gateway()
+            .read_all_shards(ReplicaTopic::Overview)
+            .await;
+        let totals = ShardTotals::new(&reports, self.open_shards());
+        (totals.messages, totals.uncounted)
     }
 
     /// Returns the message counts of all queues without waiting. If this node lacks some shards,
     /// they come from its latest overview.
     pub(crate) fn known_backlogs(&self) -> Arc<Backlogs> {
         let latest = self.latest.lock().clone();
-        match latest.filter(|_| !self.gateway.stores_everything()) {
+        match latest.filter(|_| !self.node.gateway().stores_everything()) {
             Some(overview) => Arc::clone(&overview.backlogs),
             None => Arc::new(self.local_backlogs(|_| true)),
         }
@@ -37,7 +41,7 @@ impl Monitor {
     /// Returns the message counts of each queue, summed over the local replicas for which `include`
     /// returns `true`.
     pub(crate) fn local_backlogs(&self, include: impl Fn(&Replica) -> bool) -> Backlogs {
-        let (mut queues, replicas) = (Backlogs::new(), self.gateway.groups.shards.replicas());
+        let (mut queues, replicas) = (Backlogs::new(), self.node.shards.replicas());
         let included = replicas.iter().filter(|replica| include(replica));
         for backlog in included.flat_map(|replica| all_backlogs(replica)) {
             queues

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //!  catalog      the queue definitions, from the local replica
-//!  survey       the message counts, from one replica of each shard
+//!  shard_totals the message counts, from one replica of each shard
 //!  reports      the traffic and the failing jobs of every member, accumulated in `members`
 //!  inspection   the messages that consumers do not finish
 //!      │
@@ -30,8 +30,8 @@ mod problem;
 mod recorder;
 mod remote;
 mod reports;
+mod shard_totals;
 mod subscribers;
-mod survey;
 mod wire;
 
 use std::collections::HashSet;
@@ -54,10 +54,10 @@ use self::outcomes::OutcomeLog;
 pub use self::outcomes::{OutcomeCounts, OutcomeSeries};
 pub use self::overview::{QueueOverview, QueuesOverview};
 pub use self::problem::{Diagnosis, Problem};
+use self::shard_totals::ShardTotals;
 pub use self::subscribers::Subscribers;
-use self::survey::Survey;
+use squorum_host::Node;
 use squorum_node::error::{failed_read, internal};
-use squorum_node::operations::Gateway;
 pub use squorum_node::operations::replica_reads::reports::{QueueMessages, StuckMessage};
 pub use squorum_node::replicas::Expiry;
 
@@ -81,7 +81,7 @@ pub enum Freshness {
 /// Builds the overview of all queues, and keeps their history.
 #[derive(Debug)]
 pub struct Monitor {
-    gateway: Arc<Gateway>,
+    node: Arc<Node>,
     /// Holding this lock is the permission to build an overview.
     collector: Arc<tokio::sync::Mutex<Collector>>,
     /// A random number that identifies this process in its reports.
@@ -93,9 +93,9 @@ pub struct Monitor {
 }
 
 impl Monitor {
-    pub(crate) fn new(gateway: Arc<Gateway>) -> Monitor {
+    pub(crate) fn new(node: Arc<Node>) -> Monitor {
         Monitor {
-            gateway,
+            node,
             collector: Arc::default(),
             process: OnceLock::new(),
             latest: Mutex::default(),
@@ -137,7 +137,7 @@ impl Monitor {
 
     /// Returns the queues that have a tag, which is given as `KEY` or as `KEY=VALUE`.
     pub async fn queues_with_tag(&self, tag: String) -> Result<HashSet<QueueId>, ServiceError> {
-        let store = self.gateway.groups.store.clone();
+        let store = self.node.store.clone();
         blocking(move || {
             let mut found = HashSet::new();
             // A key can contain an equals sign too, so the text is not split.
@@ -154,7 +154,7 @@ impl Monitor {
 
     /// Returns the log index of the last change to the metadata that this node has applied.
     pub fn metadata_version(&self) -> u64 {
-        metadata_version(&self.gateway)
+        metadata_version(&self.node)
     }
 
     /// Builds and publishes a new overview.
@@ -167,8 +167,8 @@ impl Monitor {
         if !self.is_recorder()
             && let Some(recorded) = self.fetch_overview(freshness).await
         {
-            let adopt = move |collector: &mut Collector, gateway: &Gateway| {
-                collector.adopt(gateway, started_at, recorded, freshness)
+            let adopt = move |collector: &mut Collector, node: &Node| {
+                collector.adopt(node, started_at, recorded, freshness)
             };
             return self.publish_overview(collector, adopt).await;
         }
@@ -176,36 +176,36 @@ impl Monitor {
         let responses = self.ask_members(|node| collector.members.request_for(node));
         let (responses, reports) = tokio::join!(
             responses,
-            self.gateway.read_all_shards(ReplicaTopic::Overview)
+            self.node.gateway().read_all_shards(ReplicaTopic::Overview)
         );
         let open_shards = self.open_shards();
-        let survey = blocking(move || Ok((Survey::new(&reports, open_shards), reports)));
-        let (survey, reports) = survey.await?;
+        let totals = blocking(move || Ok((ShardTotals::new(&reports, open_shards), reports)));
+        let (totals, reports) = totals.await?;
         collector.last_known.update(reports);
-        collector.inspections.update(&self.gateway, &survey).await?;
-        let collect = move |collector: &mut Collector, gateway: &Gateway| {
-            collector.collect(gateway, started_at, responses, survey, freshness)
+        collector.inspections.update(&self.node, &totals).await?;
+        let collect = move |collector: &mut Collector, node: &Node| {
+            collector.collect(node, started_at, responses, totals, freshness)
         };
         self.publish_overview(collector, collect).await
     }
 
     fn open_shards(&self) -> Vec<ShardId> {
-        let shards = self.gateway.all_shards();
+        let shards = self.node.gateway().all_shards();
         shards
-            .filter(|it| self.gateway.is_shard_open(*it))
+            .filter(|it| self.node.gateway().is_shard_open(*it))
             .collect()
     }
 
     async fn publish_overview(
         self: &Arc<Self>,
         mut collector: OwnedMutexGuard<Collector>,
-        build: impl FnOnce(&mut Collector, &Gateway) -> Result<QueuesOverview, ServiceError>
+        build: impl FnOnce(&mut Collector, &Node) -> Result<QueuesOverview, ServiceError>
         + Send
         + 'static,
     ) -> Result<(Arc<QueuesOverview>, OwnedMutexGuard<Collector>), ServiceError> {
         let monitor = Arc::clone(self);
         blocking(move || {
-            let overview = Arc::new(build(&mut collector, &monitor.gateway)?);
+            let overview = Arc::new(build(&mut collector, &monitor.node)?);
             let _previous = monitor.latest.lock().replace(Arc::clone(&overview));
             Ok((overview, collector))
         })
@@ -213,13 +213,8 @@ impl Monitor {
     }
 }
 
-fn metadata_version(gateway: &Gateway) -> u64 {
-    gateway
-        .groups
-        .meta
-        .group
-        .applied_index()
-        .unwrap_or_default()
+fn metadata_version(node: &Node) -> u64 {
+    node.meta.group.applied_index().unwrap_or_default()
 }
 
 /// Runs work that reads from the state store or can take several milliseconds.

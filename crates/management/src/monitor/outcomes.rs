@@ -81,7 +81,7 @@ impl OutcomeLog {
 impl Monitor {
     /// Records the slot that has just ended. `totals` has the counts of this node's publishes.
     pub(super) fn record_outcomes(&self, mut totals: BTreeMap<String, OutcomeCounts>) {
-        for (subject, it) in self.gateway.push_activity().metrics() {
+        for (subject, it) in self.node.gateway().push_activity().metrics() {
             if let Subject::Function(name) | Subject::Topic(name) = subject {
                 let counters = [
                     &it.delivered,
@@ -94,7 +94,7 @@ impl Monitor {
                 add(&mut sums[1..], counters.map(|counter| counter.get()));
             }
         }
-        let slot = self.gateway.groups.meta.wall().0 / FINE_STEP_MS;
+        let slot = self.node.meta.wall().0 / FINE_STEP_MS;
         self.outcomes.lock().record(slot.saturating_sub(1), totals);
     }
 
@@ -124,7 +124,7 @@ impl Monitor {
     /// Returns the last time in the past hour at which a member started or stopped responding. The
     /// outcomes before that time may lack that member's share.
     pub async fn outcomes_complete_since(&self) -> Option<Timestamp> {
-        let (view, now) = (&self.gateway.cluster.view, self.gateway.groups.meta.wall());
+        let (view, now) = (&self.node.view, self.node.meta.wall());
         let responses = self.ask_members(|_| request("", u64::MAX)).await;
         let times = responses.into_iter().map(|(node, report)| match report {
             Some(report) => (report.outcomes.last()).map_or(0, |it| it.slot * FINE_STEP_MS),
@@ -136,14 +136,7 @@ impl Monitor {
 
     /// Returns the first of the last `count` complete slots, and the members' samples for those slots.
     async fn collect_outcomes(&self, subject: &str, count: u64) -> (u64, Vec<OutcomeSample>) {
-        let end = self
-            .gateway
-            .groups
-            .meta
-            .wall()
-            .0
-            .saturating_sub(RECORDING_MS)
-            / FINE_STEP_MS;
+        let end = self.node.meta.wall().0.saturating_sub(RECORDING_MS) / FINE_STEP_MS;
         let slots = end.saturating_sub(count)..end;
         let responses = self.ask_members(|_| request(subject, slots.start)).await;
         let samples = responses

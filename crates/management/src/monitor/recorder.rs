@@ -55,7 +55,7 @@ impl Monitor {
                 }
             }
             // Sample shortly after the start of each slot, so that all members agree on the values.
-            let into_slot_ms = self.gateway.groups.meta.wall().0 % FINE_STEP_MS;
+            let into_slot_ms = self.node.meta.wall().0 % FINE_STEP_MS;
             sleep(Duration::from_millis(
                 FINE_STEP_MS - into_slot_ms + FINE_STEP_MS / 100,
             ))
@@ -84,8 +84,8 @@ impl Monitor {
 
     /// Adopts the history of another member. Returns `false` if no member provided one.
     async fn copy_history(&self) -> bool {
-        let (view, deadline) = (&self.gateway.cluster.view, Instant::now() + COPY_TIMEOUT);
-        let members = Vec::from_iter(self.gateway.cluster.membership.get().active());
+        let (view, deadline) = (&self.node.view, Instant::now() + COPY_TIMEOUT);
+        let members = Vec::from_iter(self.node.membership.get().active());
         for node in members
             .into_iter()
             .filter(|it| *it != view.node() && view.is_alive(*it))
@@ -105,8 +105,7 @@ impl Monitor {
             let rpc = move |mut client: Client| async move {
                 client.read_history(ReadHistoryRequest { after }).await
             };
-            self.gateway
-                .cluster
+            self.node
                 .leaders
                 .send_on(Lane::Snapshot, node, deadline, rpc)
         };

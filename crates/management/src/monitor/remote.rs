@@ -41,9 +41,9 @@ fn recorders(membership: &ClusterMembership, node: NodeId) -> Vec<NodeId> {
 
 impl Monitor {
     pub(super) fn is_recorder(&self) -> bool {
-        let membership = self.gateway.cluster.membership.get();
+        let membership = self.node.membership.get();
         let meta = membership.placement.group(GroupId::META);
-        meta.is_some_and(|it| it.replicas.contains(&self.gateway.cluster.view.node()))
+        meta.is_some_and(|it| it.replicas.contains(&self.node.view.node()))
     }
 
     /// Returns `None` if no recorder responded.
@@ -126,8 +126,8 @@ impl Monitor {
     where
         F: Future<Output = Result<Response<T>, Status>>,
     {
-        let (view, leaders) = (&self.gateway.cluster.view, &self.gateway.cluster.leaders);
-        let mut recorders = recorders(&self.gateway.cluster.membership.get(), view.node());
+        let (view, leaders) = (&self.node.view, &self.node.leaders);
+        let mut recorders = recorders(&self.node.membership.get(), view.node());
         recorders.retain(|node| view.is_alive(*node));
         for node in recorders.into_iter().take(ATTEMPTS_MAX) {
             let response = leaders.send_on(Lane::Snapshot, node, Instant::now() + TIMEOUT, &rpc);

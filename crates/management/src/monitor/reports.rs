@@ -67,10 +67,10 @@ impl Monitor {
         request_for: impl Fn(NodeId) -> ReadTrafficRequest,
     ) -> Responses {
         let (view, deadline) = (
-            &self.gateway.cluster.view,
-            Instant::now() + self.gateway.time_limits().scale(TIMEOUT),
+            &self.node.view,
+            Instant::now() + self.node.gateway().time_limits().scale(TIMEOUT),
         );
-        let members = Vec::from_iter(self.gateway.cluster.membership.get().active());
+        let members = Vec::from_iter(self.node.membership.get().active());
         let others = members.into_iter().filter(|node| *node != view.node());
         let requests = others.map(|node| {
             let request = request_for(node);
@@ -78,12 +78,7 @@ impl Monitor {
                 if !view.is_alive(node) {
                     return (node, None);
                 }
-                let response = self
-                    .gateway
-                    .cluster
-                    .leaders
-                    .traffic(node, request, deadline)
-                    .await;
+                let response = self.node.leaders.traffic(node, request, deadline).await;
                 (node, response.ok().map(Report::from))
             }
         });
@@ -96,7 +91,7 @@ impl Monitor {
     }
 
     pub(crate) fn local_report(&self, request: &ReadTrafficRequest) -> Report {
-        let traffic = &self.gateway.activity.traffic;
+        let traffic = &self.node.traffic;
         if let Some(query) = &request.outcomes {
             return Report {
                 outcomes: self.outcomes.lock().read(query),
@@ -110,14 +105,14 @@ impl Monitor {
                 ..Report::default()
             };
         }
-        let stalls = &self.gateway.activity.stalled_moves;
+        let stalls = &self.node.stalled_moves;
         let stalled_moves = stalls.lock().values().cloned().collect();
         Report {
             stalled_moves,
-            process: *self.process.get_or_init(|| self.gateway.entropy.next_u64()),
+            process: *self.process.get_or_init(|| self.node.entropy.next_u64()),
             queues: traffic.read(request.changed_within_ms.map(Duration::from_millis)),
-            failing_jobs: self.gateway.push_activity().problems(JOBS_MAX).0,
-            drops: self.gateway.local_drops(JOBS_MAX),
+            failing_jobs: self.node.gateway().push_activity().problems(JOBS_MAX).0,
+            drops: self.node.gateway().local_drops(JOBS_MAX),
             outcomes: Vec::new(),
         }
     }

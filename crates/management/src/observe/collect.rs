@@ -18,48 +18,44 @@ impl Observer {
     ///
     /// The cost is proportional to the number of non-empty partitions, because each one is visited.
     pub fn observe(&self) -> Observation {
-        let gateway = &self.gateway;
-        let meta = self.group(&gateway.groups.meta.group);
-        let shards = gateway
-            .groups
+        let node = &self.node;
+        let meta = self.group(&node.meta.group);
+        let shards = node
             .shards
             .replicas()
             .into_iter()
             .map(|shard| self.group(&shard.group));
-        let (membership, delays) = (
-            self.node.members.membership.get(),
-            gateway.groups.shards.delays(),
-        );
+        let (membership, delays) = (self.node.membership.get(), node.shards.delays());
         let others = membership
             .active()
             .filter(|it| *it != self.node.members.node_id());
-        let discards = *gateway.activity.metrics.discards.lock();
+        let discards = *node.metrics.discards.lock();
         Observation {
             node: self.node.members.node_id(),
             name: self.node.members.reporter.name.clone(),
-            feature_level: gateway.groups.meta.level(),
+            feature_level: node.meta.level(),
             members: self.count_members(),
-            fitness: self.node.members.view.fitness().unwrap_or_default(),
-            max_round_trip: gateway.time_limits().max_round_trip(),
+            fitness: self.node.view.fitness().unwrap_or_default(),
+            max_round_trip: node.gateway().time_limits().max_round_trip(),
             wires: others.map(|it| (it, delays.wire(it))).collect(),
-            pacing: gateway.groups.shards.pacing(),
+            pacing: node.shards.pacing(),
             groups: [meta].into_iter().chain(shards).collect(),
             log: self.log(),
-            snapshots: self.node.transport.snapshots(),
-            checkpoints: gateway.activity.metrics.checkpoints.read(),
-            commands: gateway.activity.metrics.commands(),
-            admission: gateway.activity.metrics.admission(),
+            snapshots: self.node.transport().snapshots(),
+            checkpoints: node.metrics.checkpoints.read(),
+            commands: node.metrics.commands(),
+            admission: node.metrics.admission(),
             messages: self.message_totals(),
             discards,
             encryption: self.observe_encryption(),
-            scrub: gateway.scrub_report(0),
+            scrub: node.gateway().scrub_report(0),
             queues: self.queues_by_name(),
             push: self.observe_push(),
         }
     }
 
     fn observe_encryption(&self) -> EncryptionObservation {
-        let report = self.gateway.encryptor.encryption_report();
+        let report = self.node.encryptor.encryption_report();
         let unreadable = report.unreadable.into_iter();
         EncryptionObservation {
             is_pending: report.is_configured && self.administration.encryption().is_none(),
@@ -71,13 +67,13 @@ impl Observer {
 
 impl Observer {
     fn count_members(&self) -> MemberCounts {
-        let alive = self.node.members.view.watch_alive();
-        let active = self.node.members.membership.get().active_set();
+        let alive = self.node.view.watch_alive();
+        let active = self.node.membership.get().active_set();
         let alive = alive.borrow().intersection(&active).count();
         MemberCounts {
             all: active.len(),
             alive,
-            cut_off: self.node.members.view.is_cut_off(),
+            cut_off: self.node.view.is_cut_off(),
         }
     }
 
@@ -91,7 +87,7 @@ impl Observer {
             term: leadership.term,
             applied_index: group.applied_index().unwrap_or(0),
             last_log_index: group.last_log_index().unwrap_or(0),
-            leader_changes: self.gateway.activity.metrics.leader_changes(group.id()),
+            leader_changes: self.node.metrics.leader_changes(group.id()),
             replicas: replicas(group),
         }
     }
@@ -99,11 +95,11 @@ impl Observer {
     fn log(&self) -> LogObservation {
         let health = self.node.log.health();
         let space = self.node.log.space();
-        let budget = space.map(|space| Budget::new(space, self.gateway.groups.store.disk_needs()));
+        let budget = space.map(|space| Budget::new(space, self.node.store.disk_needs()));
         LogObservation {
             space,
             usable_bytes: budget.map_or(0, |budget| budget.usable_bytes),
-            is_standby: self.gateway.disks.standby.is_on(),
+            is_standby: self.node.disks.standby.is_on(),
             disk_bytes: health.retained_bytes,
             segments: health.segments,
             written_bytes: health.written_bytes,
@@ -119,7 +115,7 @@ impl Observer {
 
 impl Observer {
     fn message_totals(&self) -> MessageTotals {
-        let replicas = self.gateway.groups.shards.replicas().into_iter();
+        let replicas = self.node.shards.replicas().into_iter();
         let mut totals = MessageTotals::default();
         for shard in replicas.filter(|shard| self.counts_messages_of(shard)) {
             let readiness = shard.readiness.totals();
@@ -135,12 +131,12 @@ impl Observer {
     /// Returns `true` if this node is the one that exports the message counts of a shard. That is
     /// its leader or, while it has no majority, its first surviving replica.
     pub(super) fn counts_messages_of(&self, shard: &Replica) -> bool {
-        let view = &self.gateway.cluster.view;
+        let view = &self.node.view;
         // A node that is cut off cannot tell whether the others have elected a leader.
         if view.is_group_available(shard.group.id()) || view.is_cut_off() {
             return shard.group.leadership().leader == Some(view.node());
         }
-        let membership = self.gateway.cluster.membership.get();
+        let membership = self.node.membership.get();
         let placed = membership.placement.group(shard.group.id());
         let first = placed.and_then(|it| it.replicas.iter().find(|node| view.is_alive(**node)));
         first == Some(&view.node())

@@ -13,7 +13,6 @@ mod status;
 use std::sync::Arc;
 
 use squorum_host::Node;
-use squorum_node::Gateway;
 
 pub use self::observation::{
     EncryptionObservation, GroupObservation, LogObservation, MemberCounts, MessageTotals,
@@ -28,7 +27,6 @@ use crate::monitor::Monitor;
 #[derive(Debug)]
 pub struct Observer {
     pub(crate) node: Arc<Node>,
-    pub(crate) gateway: Arc<Gateway>,
     pub(crate) administration: Arc<Administration>,
     pub(crate) monitor: Arc<Monitor>,
 }

@@ -16,7 +16,7 @@ pub struct PlacementObservation {
 impl Observer {
     pub fn observe_placement(&self) -> PlacementObservation {
         let cluster = self.node.members.placement_status();
-        let replicas = self.gateway.groups.shards.replicas();
+        let replicas = self.node.shards.replicas();
         let own = Some(self.node.members.node_id());
         let led = replicas
             .iter()

@@ -60,10 +60,10 @@ pub struct DeliveryCounts {
 impl Observer {
     pub(super) fn observe_push(&self) -> PushObservation {
         let mut push = PushObservation {
-            schedules: ScheduleCounts::new(self.gateway.schedule_metrics()),
+            schedules: ScheduleCounts::new(self.node.gateway().schedule_metrics()),
             ..PushObservation::default()
         };
-        for (subject, metrics) in self.gateway.push_activity().metrics() {
+        for (subject, metrics) in self.node.gateway().push_activity().metrics() {
             let counts = DeliveryCounts::new(&metrics);
             match subject {
                 Subject::Function(name) => push.functions.extend([(name, counts)]),
@@ -71,7 +71,7 @@ impl Observer {
                 Subject::OtherTopics => push.other_topics = counts,
             }
         }
-        let jobs = self.gateway.push_activity().jobs("", "", usize::MAX);
+        let jobs = self.node.gateway().push_activity().jobs("", "", usize::MAX);
         if jobs.is_empty() {
             return push;
         }

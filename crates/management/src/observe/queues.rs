@@ -17,7 +17,7 @@ const TOP_QUEUES: usize = 200;
 
 impl Observer {
     pub(super) fn queues_by_name(&self) -> QueuesByName {
-        let counters = self.gateway.activity.traffic.counters();
+        let counters = self.node.traffic.counters();
         let led = self
             .monitor
             .local_backlogs(|it| self.counts_messages_of(it));
@@ -26,7 +26,7 @@ impl Observer {
         // That way every member selects the same queues, and their metrics can be summed across
         // nodes.
         let visible = |queue| {
-            let info = self.gateway.groups.meta.live_queue(queue).ok().flatten();
+            let info = self.node.meta.live_queue(queue).ok().flatten();
             info.filter(|it| !it.name.is_internal())
         };
         for queue in top_queues(&self.monitor.known_backlogs(), |it| visible(it).is_some()) {
@@ -37,7 +37,7 @@ impl Observer {
         // Report queues that have their own counters even when they are empty. Otherwise their time
         // series would have gaps.
         for (key, _) in &counters.named {
-            if let Ok(Some(info)) = self.gateway.groups.meta.find_locally(key) {
+            if let Ok(Some(info)) = self.node.meta.find_locally(key) {
                 named.insert(key.clone(), info.id);
             }
         }
@@ -57,11 +57,7 @@ impl Observer {
             after: None,
             count_max: 1,
         };
-        let sources = self
-            .gateway
-            .groups
-            .meta
-            .list_dead_letter_sources(queue, &first);
+        let sources = self.node.meta.list_dead_letter_sources(queue, &first);
         sources.is_ok_and(|sources| !sources.queues.is_empty())
     }
 }

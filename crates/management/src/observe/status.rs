@@ -11,12 +11,12 @@ use squorum_node::shards::feature_levels;
 impl Observer {
     /// Returns the status of the cluster from this node's point of view.
     pub fn status(&self) -> ClusterStatus {
-        let (gateway, supported) = (&self.gateway, self.node.feature_level);
-        let levels = feature_levels(supported, &gateway.groups.meta, &gateway.groups.shards);
+        let (node, supported) = (&self.node, self.node.feature_level);
+        let levels = feature_levels(supported, &node.meta, &node.shards);
         let mut status = self.node.members.status(levels);
         // Do not report on authentication while the cluster has no quorum, because the commands
         // that we would recommend cannot succeed.
-        if let Ok(access) = gateway.access_now()
+        if let Ok(access) = node.records.access_now()
             && status.health != ClusterHealth::NoQuorum
         {
             let finding = access_finding(access.state, &self.administration.security_gaps());
@@ -38,7 +38,7 @@ impl Observer {
                  the leaders.",
             ));
         }
-        if gateway.groups.meta.fence.is_closed() {
+        if node.meta.fence.is_closed() {
             status.add(Finding::new(
                 FindingKind::RestoreUnfinished,
                 RestoreFence::REASON,
@@ -53,14 +53,14 @@ impl Observer {
     /// Returns the status after fetching new reports from the members that are polled only rarely.
     pub async fn current_status(&self) -> ClusterStatus {
         let scan = self.administration.scan_resources();
-        futures::join!(self.node.members.view.refresh(), scan);
+        futures::join!(self.node.view.refresh(), scan);
         self.status()
     }
 
     /// Returns `true` if a Raft group has recently held more elections than routine leadership
     /// transfers can explain.
     pub fn has_frequent_elections(&self) -> bool {
-        let elections = &self.gateway.activity.metrics.elections;
+        let elections = &self.node.metrics.elections;
         elections.are_frequent(tokio::time::Instant::now())
     }
 

@@ -17,7 +17,7 @@ use squorum_types::service::ServiceError;
 use tokio::time::sleep;
 
 use crate::error::{failed_read, unavailable};
-use crate::operations::WeakGateway;
+use crate::operations::Gateway;
 use crate::shards::Replica;
 
 /// Minimum time between two notices of one partition. The changes in between share a notice.
@@ -26,7 +26,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
 pub struct CreditCourier {
     pub own: Arc<Replica>,
-    pub gateway: WeakGateway,
+    pub gateway: Arc<Gateway>,
 }
 
 impl CreditCourier {
@@ -72,15 +72,14 @@ impl CreditCourier {
     }
 
     async fn try_send(&self, partition: PartitionId) -> Result<(), ServiceError> {
-        let gateway = self.gateway.get();
-        let gateway = gateway.ok_or(unavailable("the node is starting"))?;
-        let notices = read_credit_notices(&gateway.groups.store, self.own.id, partition);
+        let gateway = &self.gateway;
+        let notices = read_credit_notices(&gateway.node.store, self.own.id, partition);
         let notices = notices.map_err(failed_read)?;
         if notices.is_empty() {
             return Ok(());
         }
         // The shard can learn of a queue before this node's replica of the metadata does.
-        let queue = gateway.groups.meta.queue(partition.queue)?;
+        let queue = gateway.node.meta.queue(partition.queue)?;
         let queue = queue.ok_or(unavailable("this node does not know the queue"))?;
         let sends = notices.into_iter();
         let sends = sends.map(|notice| gateway.send_credit_notice(&queue, partition, notice));

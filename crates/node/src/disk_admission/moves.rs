@@ -5,10 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use squorum_cluster::stopped;
 use squorum_types::ShardId;
-use tokio::sync::watch;
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, sleep};
 
 use super::{CHECK_INTERVAL, DiskAdmission};
 
@@ -34,7 +32,7 @@ impl DiskAdmission {
     ///
     /// Any shard may begin to move messages, so each has an equal share. Usually only a few are busy,
     /// and these divide this node's part of the space among themselves if that gives them more.
-    pub async fn pace_moves(self: Arc<Self>, mut shutdown: watch::Receiver<bool>) {
+    pub async fn pace_moves(self: Arc<Self>) {
         let mut busy = BTreeMap::new();
         loop {
             let (allowances, replicas) = (self.allowances(), self.shards.replicas());
@@ -56,12 +54,7 @@ impl DiskAdmission {
                     .moves
                     .refill(shares.min().unwrap_or(u64::MAX));
             }
-            if timeout(CHECK_INTERVAL, stopped(&mut shutdown))
-                .await
-                .is_ok()
-            {
-                return;
-            }
+            sleep(CHECK_INTERVAL).await;
         }
     }
 }

@@ -15,7 +15,6 @@ use tokio::time::{Instant, sleep};
 
 use crate::error::{internal, unavailable};
 use crate::operations::Gateway;
-use crate::requests::RequestOptions;
 
 /// Interval between checks whether all partitions have reported to a ledger.
 const REPORT_PAUSE: Duration = Duration::from_millis(10);
@@ -32,9 +31,9 @@ impl Gateway {
 
     /// Waits until a change to the controls holds on every shard, and the ledger can lend again.
     pub(super) async fn await_controls(&self, old: &QueueInfo) -> Result<(), ServiceError> {
-        self.groups.work.drive(old.id, WorkKind::Configure).await?;
+        self.node.work.drive(old.id, WorkKind::Configure).await?;
         let has_new_epoch = |it: &Arc<QueueInfo>| it.limits_epoch > old.limits_epoch;
-        let Some(queue) = self.groups.meta.queue(old.id)?.filter(has_new_epoch) else {
+        let Some(queue) = self.node.meta.queue(old.id)?.filter(has_new_epoch) else {
             return Ok(());
         };
         // The ledger ignores a report without a sequence number, but still returns its state.
@@ -82,16 +81,8 @@ impl Gateway {
                 "this node has not learned of the partition yet",
             ));
         }
-        let executed = self.execute(queue, to, RequestOptions::default(), |_| operation.clone());
+        let executed = self.execute(queue, to, |_| operation.clone());
         Ok(executed.await?.0.kind)
-    }
-
-    /// Estimates how many more messages `max-messages` allows, or returns `None` if it is off. The
-    /// estimate is for the messages that a shard cannot refuse.
-    pub async fn space_in(&self, queue: &QueueInfo) -> Option<u64> {
-        let limit = queue.controls.limits.messages_max?;
-        let (messages, _) = Box::pin(self.messages_of(queue)).await;
-        Some(u64::from(limit).saturating_sub(messages.total()))
     }
 }
 

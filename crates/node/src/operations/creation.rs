@@ -28,17 +28,17 @@ impl Gateway {
         name: &QueueName,
         attributes: &QueueAttributes,
     ) -> Result<NewPartitions, ServiceError> {
-        let membership = self.cluster.membership.get();
+        let membership = self.node.membership.get();
         let node_count = u16::try_from(membership.active().count()).unwrap_or(u16::MAX);
-        let (factor, cores) = (membership.placement.factor(), self.cluster.cores);
+        let (factor, cores) = (membership.placement.factor(), self.limits.cores);
         let count = match name.is_internal() {
             true => 1,
             false => plan::partition_count(attributes, factor, node_count, cores),
         };
-        let concurrent = Arc::strong_count(&self.dispatch.creations) as u64 - 1;
-        let creation = Arc::clone(&self.dispatch.creations);
+        let concurrent = Arc::strong_count(&self.creations) as u64 - 1;
+        let creation = Arc::clone(&self.creations);
         // This predicts the queue's ID, which determines where its partitions start.
-        let next_id = read::next_queue_id(&self.groups.store).map_err(failed_read)?;
+        let next_id = read::next_queue_id(&self.node.store).map_err(failed_read)?;
         let open = self.open_shards(&membership.placement);
         let shards = open.choose(&[], count, next_id.0 + concurrent);
         Ok(NewPartitions {
@@ -49,17 +49,13 @@ impl Gateway {
     }
 
     pub(super) fn choose_topic_shard(&self, topic_id: u128) -> Option<ShardId> {
-        let membership = self.cluster.membership.get();
+        let membership = self.node.membership.get();
         let open = self.open_shards(&membership.placement);
         open.choose(&[], 1, topic_id as u64).pop()
     }
 
     fn open_shards<'a>(&self, placement: &'a Placement) -> OpenShards<'a> {
-        let is_available = |shard| {
-            self.cluster
-                .view
-                .is_group_available(GroupId::for_shard(shard))
-        };
+        let is_available = |shard| self.node.view.is_group_available(GroupId::for_shard(shard));
         OpenShards::new(placement, is_available)
     }
 
@@ -68,10 +64,10 @@ impl Gateway {
         caller: &Caller,
         resource: NewResource<'_>,
     ) -> Result<CreationPermit, ServiceError> {
-        let Some(rules) = self.quotas.creation_rules(caller, resource) else {
+        let Some(rules) = self.node.quotas.creation_rules(caller, resource) else {
             return Ok(CreationPermit::default());
         };
-        self.groups.meta.catch_up().await?;
+        self.node.meta.catch_up().await?;
         // Many applications create their queues every time they start. Check before taking the lock,
         // so that those requests do not have to wait for it.
         if self.exists(caller, resource)? {
@@ -79,15 +75,15 @@ impl Gateway {
         }
         let guard = timeout(
             self.time_limits().request(),
-            self.quotas.lock_creations(&caller.account),
+            self.node.quotas.lock_creations(&caller.account),
         )
         .await;
         let guard = guard.map_err(|_| ServiceError::Throttled)?;
         if self.exists(caller, resource)? {
             return Ok(CreationPermit::default());
         }
-        let store = &self.groups.store;
-        self.quotas.check_creation(store, rules).await?;
+        let store = &self.node.store;
+        self.node.quotas.check_creation(store, rules).await?;
         Ok(CreationPermit::holding(guard))
     }
 
@@ -98,13 +94,14 @@ impl Gateway {
         name: &QueueName,
         bytes: usize,
     ) -> Result<Option<MetadataReservation>, ServiceError> {
-        if name.is_internal() || !self.quotas.limits_metadata(&caller.account) {
+        if name.is_internal() || !self.node.quotas.limits_metadata(&caller.account) {
             return Ok(None);
         }
-        self.groups.meta.catch_up().await?;
+        self.node.meta.catch_up().await?;
         match self.exists(caller, NewResource::Queue(name))? {
             true => Ok(None),
             false => Ok(self
+                .node
                 .quotas
                 .reserve_metadata(&caller.account, bytes as i64)?),
         }
@@ -118,10 +115,10 @@ impl Gateway {
                     region: caller.region.clone(),
                     name: name.clone(),
                 };
-                Ok(self.groups.meta.find_locally(&key)?.is_some())
+                Ok(self.node.meta.find_locally(&key)?.is_some())
             }
             NewResource::Topic { arn } => {
-                let row = read::record(&self.groups.store, records::topic(arn).as_bytes());
+                let row = read::record(&self.node.store, records::topic(arn).as_bytes());
                 Ok(row.map_err(failed_read)?.is_some())
             }
         }
@@ -129,7 +126,7 @@ impl Gateway {
 
     /// Brings the stored bytes of the accounts up to date, if a storage quota is configured.
     pub async fn refresh_quotas(&self) {
-        if let Some(stored) = &self.quotas.stored_bytes {
+        if let Some(stored) = &self.node.quotas.stored_bytes {
             stored.refresh(REJECT_AGE_MAX).await;
         }
     }

@@ -1,27 +1,23 @@
 //! Executes an operation on a single partition, retrying if the shard rejects it for a temporary
-//! reason. Receives and deletes may share the log entry of a send (see ADR 29).
+//! reason.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
-use squorum_proto::queue::{EntryResult, RejectionReason, Send as SendMessages};
-use squorum_types::limits::RECEIVE_MESSAGES;
+use squorum_proto::queue::{EntryResult, RejectionReason};
 use squorum_types::service::{MessageError, QueueInfo, ServiceError};
 use squorum_types::{PartitionId, restore_of_version};
 
 use crate::error::{internal, unavailable};
 use crate::operations::Gateway;
-use crate::requests::{CommandResult, OperationError, RequestOptions, unexpected};
-use crate::shards::{ShardHandle, Sharing};
+use crate::requests::{CommandResult, OperationError, unexpected};
+use crate::shards::{Proposal, ShardHandle};
 
 /// Maximum number of times to try an operation. A temporary rejection normally clears within a few
 /// attempts.
 const ATTEMPTS_MAX: usize = 16;
 const WINDOW_FULL_PAUSE: Duration = Duration::from_millis(10);
-/// With more messages than this in flight, consumers may be limited by the speed of their deletes.
-const LIGHT_LOAD_IN_FLIGHT_MAX: u64 = 32;
 
 impl Gateway {
     /// Proposes the operation that `build` returns, and waits for the shard to apply it.
@@ -31,12 +27,11 @@ impl Gateway {
     /// `build` is called again, so it must read all queue attributes from its argument.
     ///
     /// Returns the result, together with the version of the queue that the shard used.
-    pub async fn execute(
+    pub async fn execute<P: Into<Proposal> + Send>(
         &self,
         queue: &Arc<QueueInfo>,
         partition: PartitionId,
-        terms: RequestOptions,
-        build: impl Fn(&QueueInfo) -> Operation + Send + Sync,
+        build: impl Fn(&QueueInfo) -> P + Send + Sync,
     ) -> Result<(CommandResult, Arc<QueueInfo>), OperationError> {
         let mut queue = Arc::clone(queue);
         if partition.index >= queue.partition_count {
@@ -45,18 +40,13 @@ impl Gateway {
         let shard = self.shard_of(&queue, partition)?;
         let session = &shard.session;
         for _ in 0..ATTEMPTS_MAX {
-            let operation = build(&queue);
-            let sharing = self.plan_sharing(&queue, shard, partition, &operation);
-            let rejection = match session
-                .propose_with(operation, terms.clone(), sharing)
-                .await
-            {
+            let rejection = match session.propose(build(&queue)).await {
                 Err(OperationError::Rejected(rejection)) => rejection,
                 result => return Ok((result?, queue)),
             };
             match rejection {
                 RejectionReason::VersionUnknown => {
-                    match session.propose(self.groups.meta.configure(&queue)?).await {
+                    match session.propose(self.node.meta.configure(&queue)?).await {
                         // Ignore a rejection here, because the next attempt will report it again.
                         Ok(_) | Err(OperationError::Rejected(_)) => {}
                         Err(error) => return Err(error),
@@ -76,13 +66,13 @@ impl Gateway {
 
     /// Loads the current version of a queue after a shard has rejected `queue` as outdated.
     async fn load_newer_version(&self, queue: &QueueInfo) -> Result<Arc<QueueInfo>, ServiceError> {
-        let known = self.groups.meta.queue(queue.id)?;
+        let known = self.node.meta.queue(queue.id)?;
         let found = match known {
             Some(found) if found.version > queue.version => Some(found),
             // The local replica is behind the shard, so wait for it to catch up.
             _ => {
-                self.groups.meta.confirm().await?;
-                self.groups.meta.queue(queue.id)?
+                self.node.meta.confirm().await?;
+                self.node.meta.queue(queue.id)?
             }
         };
         // After a restore, the same ID may belong to a different queue.
@@ -100,8 +90,8 @@ impl Gateway {
         &self,
         queue: Arc<QueueInfo>,
     ) -> Result<Arc<QueueInfo>, ServiceError> {
-        self.groups.meta.confirm().await?;
-        let found = self.groups.meta.queue(queue.id)?;
+        self.node.meta.confirm().await?;
+        let found = self.node.meta.queue(queue.id)?;
         let is_same = |it: &Arc<QueueInfo>| {
             restore_of_version(it.version) == restore_of_version(queue.version)
         };
@@ -114,76 +104,27 @@ impl Gateway {
         queue: &QueueInfo,
         partition: PartitionId,
     ) -> Result<&ShardHandle, ServiceError> {
-        let count = self.cluster.shard_count;
+        let count = self.node.shard_count;
         // A handle from before a restore can name a partition that the queue does not have. Any of
         // the queue's shards will report that the message is gone.
         let found = queue
             .partition(partition.index, count)
             .or_else(|| queue.partition(0, count));
         let found = found.ok_or_else(|| internal("the queue has no partitions"))?;
-        self.groups.shards.require(found.shard)
+        self.node.shards.require(found.shard)
     }
 
     /// Like [`shard_of`](Self::shard_of), but looks up the queue in the local metadata. Fails if
     /// this node has not learned of the partition yet.
     pub fn find_shard(&self, partition: PartitionId) -> Result<&ShardHandle, ServiceError> {
-        let count = self.cluster.shard_count;
-        let queue = self.groups.meta.queue(partition.queue)?;
+        let count = self.node.shard_count;
+        let queue = self.node.meta.queue(partition.queue)?;
         let queue = queue.ok_or(ServiceError::QueueDoesNotExist)?;
         let found = queue.partition(partition.index, count);
         let found = found.ok_or(unavailable(
             "this node has not learned of the partition yet",
         ))?;
-        self.groups.shards.require(found.shard)
-    }
-
-    /// Decides whether `operation` shares its entry. For a send, this claims the waiting polls.
-    pub(super) fn plan_sharing(
-        &self,
-        queue: &QueueInfo,
-        shard: &ShardHandle,
-        partition: PartitionId,
-        operation: &Operation,
-    ) -> Sharing {
-        match operation {
-            Operation::Send(send)
-                if shard.has_waiters(partition) && self.may_hand_off(queue, shard, send) =>
-            {
-                let messages = send.messages.iter();
-                let visible = messages.filter(|it| it.delay_ms == 0 && it.deliver_at_ms == 0);
-                let readiness = shard.readiness(partition);
-                Sharing::WithReceives(readiness.claim_waiters(
-                    partition,
-                    send.version,
-                    visible.count(),
-                ))
-            }
-            // A late response costs no throughput while other consumers are idle. In a FIFO queue,
-            // however, it would keep the message's group locked. At a distance, the saved entry is not
-            // worth the wait.
-            Operation::Delete(_)
-                if !queue.attributes.is_fifo()
-                    && shard.has_waiters(partition)
-                    && shard.status(partition).in_flight <= LIGHT_LOAD_IN_FLIGHT_MAX
-                    && !shard.session.pacing().is_mostly_wire() =>
-            {
-                Sharing::WithNextSend
-            }
-            _ => Sharing::None,
-        }
-    }
-
-    fn may_hand_off(&self, queue: &QueueInfo, shard: &ShardHandle, send: &SendMessages) -> bool {
-        let received_max = send.messages.len() as u64 + RECEIVE_MESSAGES.end().unsigned_abs();
-        shard.has_leader()
-            && queue
-                .controls
-                .paused_until
-                .is_none_or(|it| it <= self.groups.meta.wall())
-            && !queue.controls.limits.is_any()
-            && self
-                .in_flight_capacity(queue)
-                .is_ok_and(|it| it >= received_max)
+        self.node.shards.require(found.shard)
     }
 }
 

@@ -62,7 +62,7 @@ impl Gateway {
     /// The leader does not know the caller of a forwarded read, so the read is charged to the queue
     /// and its account.
     pub(super) fn claimant_for(&self, queue: QueueId) -> Claimant {
-        let info = self.groups.meta.queue(queue).ok().flatten();
+        let info = self.node.meta.queue(queue).ok().flatten();
         Claimant::new(info.as_ref().map_or("", |it| it.account.as_str()), queue)
     }
 
@@ -84,10 +84,10 @@ impl Gateway {
         partition: PartitionId,
         read: impl FnOnce(&StateStore, ShardId) -> Result<T, StoreError> + Send + 'static,
     ) -> Option<T> {
-        let store = self.groups.store.clone();
+        let store = self.node.store.clone();
         // Use a blocking thread, because a large disk read on a runtime thread would delay
         // heartbeats.
-        let found = self.groups.apply_on.run(move || read(&store, shard)).await;
+        let found = self.node.apply_on.run(move || read(&store, shard)).await;
         // We only need to log an error, because a state store failure stops the node anyway.
         let log = |error: &StoreError| {
             tracing::warn!(%error, %partition, "could not read the messages of a partition");
@@ -123,13 +123,13 @@ impl Gateway {
                     () = shard.check_until(deadline + LEADER_GRACE, |now| now.term > term) => {
                         Err(SubmitError::OutcomeUnknown)
                     }
-                    () = self.cluster.view.cut_off() => Err(SubmitError::OutcomeUnknown),
+                    () = self.node.view.cut_off() => Err(SubmitError::OutcomeUnknown),
                 };
                 if let Ok(response) = response {
                     return Ok(response);
                 }
             }
-            let is_cut_off = self.cluster.view.remains_cut_off().await;
+            let is_cut_off = self.node.view.remains_cut_off().await;
             if is_cut_off || !shard.is_available() || Instant::now() >= deadline {
                 return Err(unavailable("could not reach the leader of the shard"));
             }

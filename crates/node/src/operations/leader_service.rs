@@ -61,7 +61,7 @@ impl LeaderService {
 
     fn replica(&self, shard: u32) -> Result<Arc<Replica>, Status> {
         let shard = decode_shard(shard).map_err(|_| malformed("shard"))?;
-        let replica = self.gateway()?.groups.shards.replica(shard);
+        let replica = self.gateway()?.node.shards.replica(shard);
         replica.ok_or_else(|| Status::unavailable("the node has no replica of the shard"))
     }
 
@@ -75,7 +75,7 @@ impl LeaderService {
         if batch.after_transfers {
             gateway.transferred(shard).await;
         }
-        let outcomes = match gateway.groups.shards.replica(shard) {
+        let outcomes = match gateway.node.shards.replica(shard) {
             Some(replica) if replica.is_leader() => replica.proposer.submit(batch).await,
             replica => {
                 let leader = replica.and_then(|it| it.group.leadership().leader);
@@ -144,7 +144,7 @@ impl LeaderService {
         let command = command.map_err(|_| malformed("command"))?;
         let proposed = match self.starting_meta.get().and_then(Weak::upgrade) {
             Some(meta) => meta.propose_locally(command).await,
-            None => self.gateway()?.groups.meta.propose_locally(command).await,
+            None => self.gateway()?.node.meta.propose_locally(command).await,
         };
         let result = match proposed {
             Ok(applied) => propose_meta_response::Result::LogIndex(applied.index),
@@ -171,7 +171,7 @@ impl LeaderService {
         let request = request.into_inner();
         let result = match self
             .gateway()?
-            .groups
+            .node
             .meta
             .confirm_locally(request, deadline)
             .await

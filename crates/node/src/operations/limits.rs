@@ -1,7 +1,5 @@
 //! Limits on the work that a gateway accepts. Requests that exceed a limit are rejected.
 
-use std::sync::Arc;
-
 use squorum_shares::Pool;
 use tokio::sync::Semaphore;
 
@@ -13,11 +11,13 @@ const PEEKS_MAX: usize = 2;
 /// Maximum number of concurrent reads of schedules.
 const NAME_READS_MAX: usize = 8;
 
-pub struct Limits {
+pub(super) struct Limits {
+    /// Number of CPU cores of this node. The other nodes are assumed to have the same number.
+    pub(super) cores: u16,
     /// Limits the total size of pending sends. Each unit represents 1 KiB.
     pub(super) send_kibibytes: Pool,
     /// Limits the number of concurrent receives, including waiting long polls.
-    pub(super) receives: Arc<Semaphore>,
+    pub(super) receives: Semaphore,
     pub(super) peeks: Pool,
     pub(super) name_reads: Pool,
     /// Maximum number of in-flight messages per queue.
@@ -28,10 +28,11 @@ pub struct Limits {
 }
 
 impl Limits {
-    pub fn new(options: &NodeOptions) -> Limits {
+    pub(super) fn new(options: &NodeOptions) -> Limits {
         Limits {
+            cores: options.cores,
             send_kibibytes: Pool::new(options.send_bytes_max / 1024),
-            receives: Arc::new(Semaphore::new(options.receives_max)),
+            receives: Semaphore::new(options.receives_max),
             peeks: Pool::fillable(PEEKS_MAX),
             name_reads: Pool::fillable(NAME_READS_MAX),
             in_flight_max: options.limits.in_flight_max,

@@ -5,6 +5,7 @@
 //!   group, and then propagates the change to the shards if they are affected.
 //! - Message operations (`send`, `receive`, `receipts`) use `execute` to run one operation on each
 //!   partition involved.
+//! - `admission` decides whether a send, a publish, a schedule or a redrive may add messages.
 //! - `leader_reads` reads from the leader of a partition, and `replica_reads` from any replica.
 //!   `squorum_management` builds on both.
 //! - `publish` proposes a single operation to the topic's shard.
@@ -12,7 +13,7 @@
 //! - `push` supports the runner of mappings and subscriptions, which is otherwise an ordinary
 //!   consumer.
 
-mod assembly;
+mod admission;
 mod controls;
 mod creation;
 mod execute;
@@ -21,7 +22,6 @@ mod leader_reads;
 mod leader_service;
 mod limits;
 mod moves;
-mod poll_order;
 mod publish;
 mod publish_routes;
 mod push;
@@ -35,13 +35,10 @@ mod schedules;
 mod send;
 mod started;
 
-pub use self::assembly::{Groups, new_gateway};
-pub(crate) use self::gateway::Dispatch;
-pub use self::gateway::{Activity, ClusterContext, Gateway, LocalGroups};
+pub use self::admission::RedriveRoom;
+pub use self::gateway::Gateway;
 pub use self::leader_reads::TOO_MANY_PEEKS;
 pub use self::leader_service::{LeaderService, StartingMeta};
 pub use self::leader_service::{Management, RPC_TIMEOUT, malformed, partition_of};
-pub use self::limits::Limits;
-pub(crate) use self::push::PushState;
 pub use self::send::sequence_number;
 pub use self::started::WeakGateway;

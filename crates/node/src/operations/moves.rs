@@ -32,7 +32,7 @@ impl Gateway {
             request_id: RequestId(MessageId::from_random(random).0),
         };
         let command = Command::StartMove(Box::new(command));
-        match self.groups.meta.propose_for(caller, &command).await? {
+        match self.node.meta.propose_for(caller, &command).await? {
             Outcome::StartMove(StartMoveOutcome::Started(task)) => Ok(*task),
             Outcome::StartMove(StartMoveOutcome::AlreadyRunning) => {
                 Err(ServiceError::MoveIsRunning)
@@ -54,8 +54,8 @@ impl Gateway {
         &self,
         queue: &QueueInfo,
     ) -> Result<Vec<MoveTask>, ServiceError> {
-        self.groups.meta.confirm().await?;
-        self.groups.meta.move_tasks(queue.id)
+        self.node.meta.confirm().await?;
+        self.node.meta.move_tasks(queue.id)
     }
 
     pub(crate) async fn cancel_move(
@@ -69,7 +69,7 @@ impl Gateway {
             task_id,
         };
         let command = Command::CancelMove(cancel);
-        match self.groups.meta.propose_for(caller, &command).await? {
+        match self.node.meta.propose_for(caller, &command).await? {
             Outcome::CancelMove(CancelMoveOutcome::Cancelling(task)) => Ok(*task),
             Outcome::CancelMove(CancelMoveOutcome::NotRunning) => {
                 Err(ServiceError::MoveIsNotRunning)

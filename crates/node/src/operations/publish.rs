@@ -20,14 +20,14 @@ use squorum_types::service::{Authorized, QueueInfo, SentMessage, ServiceError};
 use squorum_types::{Caller, Feature, Partition, QueueArn, ShardId, Timestamp, tenant_of};
 use tokio::time::timeout;
 
+use super::admission::{Demand, PlannedCopy};
 use super::send::reported_id;
-use crate::disk_admission::DiskReservation;
 use crate::encryption::{MessageKey, encode_cause};
 use crate::operations::Gateway;
 use crate::quotas::Reservation;
-use crate::requests::{RequestOptions, unexpected};
+use crate::requests::unexpected;
 use crate::routing;
-use crate::shards::{Replica, Sharing};
+use crate::shards::Replica;
 
 /// Maximum time that a publish waits for the message to reach the subscribed queues. This is long
 /// enough to cover a leader election. If the wait times out, the message is still delivered later.
@@ -36,9 +36,6 @@ const ARRIVAL_TIMEOUT: Duration = Duration::from_secs(1);
 /// because it repeats the body for each encryption key that the subscribed queues use.
 const COMMAND_BYTES_MAX: usize = 8 << 20;
 
-/// The storage quota that a command has reserved. Keep this until the command has been applied.
-pub(super) type Admitted = Vec<Reservation>;
-
 impl Gateway {
     pub(super) async fn fan_out(
         &self,
@@ -46,31 +43,32 @@ impl Gateway {
         publish: &Publish,
     ) -> Result<Vec<SentMessage>, ServiceError> {
         let topic_shard = self.topic_shard(publish);
-        let mut admitted = Admitted::default();
-        let command = self
-            .publish_command(publish, topic_shard, &mut admitted)
-            .await?;
-        let _disks = self.admit_copies(&command, topic_shard)?;
-        let bytes = command.encoded_len();
-        let terms = RequestOptions {
-            admission: Some(self.admit_to_memory(caller, command.publications.len(), bytes)?),
-            fresh: None,
+        let mut copies = Vec::new();
+        let command = self.publish_command(publish, topic_shard, &mut copies);
+        let command = command.await?;
+        let demand = Demand {
+            messages: command.publications.len(),
+            bytes: command.encoded_len(),
+            direct: None,
+            copies,
+            command: Some((&command, topic_shard)),
         };
-        let topic_shard = self.groups.shards.require(topic_shard)?;
-        let applied = topic_shard
-            .publish_session
-            .propose_with(Operation::Publish(command), terms, Sharing::None)
-            .await?;
+        let admission = self.admit(caller, demand).await?;
+        let topic_shard = self.node.shards.require(topic_shard)?;
+        let proposal = admission.proposal(Operation::Publish(command));
+        let applied = topic_shard.publish_session.propose(proposal).await?;
+        // The relay limits the memory of the copies from here on.
+        drop(admission.memory);
         let Kind::Published(published) = applied.kind else {
             return Err(unexpected(&applied.kind));
         };
         // Applications often read from a subscribed queue right after publishing, so wait for the
         // message to reach those queues. Skip the wait if this node is in standby. It does not
         // apply shard entries in that state, so it would never see the message arrive.
-        if !self.disks.standby.is_on() && !published.transfers.is_empty() {
+        if !self.node.disks.standby.is_on() && !published.transfers.is_empty() {
             match topic_shard.current_replica() {
                 Some(replica) => {
-                    self.await_copies(&replica, published.transfers, admitted)
+                    self.await_copies(&replica, published.transfers, admission.quota)
                         .await
                 }
                 None => self.await_transfers(topic_shard).await,
@@ -92,39 +90,31 @@ impl Gateway {
         &self,
         replica: &Replica,
         transfers: Vec<proto::TransferReference>,
-        admitted: Admitted,
+        quota: Vec<Reservation>,
     ) {
         let arrivals = replica.arrivals.clone();
         let arrived = timeout(
             self.time_limits().scale(ARRIVAL_TIMEOUT),
             arrivals.wait_for(&transfers),
         );
-        if arrived.await.is_err() && !admitted.is_empty() {
-            replica.spawn(async move {
+        if arrived.await.is_err() && !quota.is_empty() {
+            replica.tasks.spawn("quota-release", async move {
                 arrivals.wait_for(&transfers).await;
-                drop(admitted);
+                drop(quota);
             });
         }
     }
 
-    /// Checks that the disks can store all copies of a command for `topic_shard`.
-    pub(super) fn admit_copies(
+    /// Builds the command that delivers the copies of published messages from `topic_shard`, and
+    /// adds them to `copies`.
+    pub(super) async fn publish_command<'a>(
         &self,
-        command: &proto::Publish,
+        publish: &'a Publish,
         topic_shard: ShardId,
-    ) -> Result<DiskReservation, ServiceError> {
-        let admitted = self.disks.admit_copies(command, topic_shard);
-        admitted.inspect_err(|error| self.record_disk_rejection(error))
-    }
-
-    /// Builds the command that delivers the copies of published messages from `topic_shard`.
-    pub(super) async fn publish_command(
-        &self,
-        publish: &Publish,
-        topic_shard: ShardId,
-        admitted: &mut Admitted,
+        copies: &mut Vec<PlannedCopy<'a>>,
     ) -> Result<proto::Publish, ServiceError> {
         let key = self
+            .node
             .cluster_keys
             .deduplication_key(publish.deduplication_key)?;
         let stored = |hash| routing::stored_digest(key.as_deref(), publish.topic_id, hash);
@@ -138,7 +128,7 @@ impl Gateway {
                 id: Bytes::copy_from_slice(&publication.id.0),
                 deduplication_hash: hash.map_or_else(Bytes::new, stored),
                 fan_out_batches: self
-                    .fan_out_batches(publication, topic_shard, admitted)
+                    .fan_out_batches(publication, topic_shard, copies)
                     .await?,
             });
         }
@@ -148,25 +138,26 @@ impl Gateway {
 
     /// Groups the subscribed queues by encryption key and builds one fan-out batch for each key.
     /// This way, each queue's copy is encrypted just as if it had been sent to that queue directly.
-    async fn fan_out_batches(
+    async fn fan_out_batches<'a>(
         &self,
-        publication: &Publication,
+        publication: &'a Publication,
         topic_shard: ShardId,
-        admitted: &mut Admitted,
+        copies: &mut Vec<PlannedCopy<'a>>,
     ) -> Result<Vec<proto::FanOutBatch>, ServiceError> {
         let envelope = notification::stored_envelope(publication);
         let bytes = envelope.body.len() + envelope.attributes.len();
         let mut by_key: Vec<(Option<Arc<MessageKey>>, Vec<_>)> = Vec::new();
         for recipient in &publication.recipients {
             let (queue, group_id) = (&recipient.queue, &publication.group_id);
-            if recipient.cause.is_none() {
-                self.check_not_full(queue).await?;
-            }
             let partition =
                 self.partition_for_copy(queue, publication.id, group_id, topic_shard)?;
-            self.prepare_copy(queue, partition, bytes, topic_shard, admitted)
-                .await?;
-            let key = self.encryptor.message_key(&recipient.queue).await?;
+            copies.push(PlannedCopy {
+                queue,
+                bytes,
+                shard: partition.shard,
+                is_dead_letter: recipient.cause.is_some(),
+            });
+            let key = self.node.encryptor.message_key(&recipient.queue).await?;
             let recipient = self.address_copy(publication, recipient, partition, key.as_deref())?;
             let identity = |key: &Option<_>| key.as_ref().map(Arc::as_ptr);
             match by_key
@@ -197,50 +188,10 @@ impl Gateway {
         Ok(fan_out_batches.collect())
     }
 
-    pub(super) async fn check_not_full(&self, queue: &QueueInfo) -> Result<(), ServiceError> {
-        match queue.controls.limits.messages_max {
-            Some(limit) if self.space_in(queue).await == Some(0) => {
-                let queue = queue.name.clone();
-                Err(ServiceError::QueueFull { queue, limit })
-            }
-            _ => Ok(()),
-        }
-    }
-
-    /// Reserves the storage quota for a copy of `bytes` that comes from `topic_shard`, and makes sure
-    /// that an earlier purge cannot remove it.
-    pub(super) async fn prepare_copy(
-        &self,
-        queue: &QueueInfo,
-        partition: Partition,
-        bytes: usize,
-        topic_shard: ShardId,
-        admitted: &mut Admitted,
-    ) -> Result<(), ServiceError> {
-        self.reserve_space(queue, bytes, admitted).await?;
-        if partition.shard == topic_shard {
-            self.groups.work.purge_first(queue.id, topic_shard).await?;
-        }
-        Ok(())
-    }
-
-    pub(super) async fn reserve_space(
-        &self,
-        queue: &QueueInfo,
-        bytes: usize,
-        admitted: &mut Admitted,
-    ) -> Result<(), ServiceError> {
-        let reserved = self
-            .quotas
-            .reserve(&self.groups.store, &queue.account, bytes);
-        admitted.extend(reserved.await?);
-        Ok(())
-    }
-
     pub(super) fn count_copies(&self, caller: &Caller, publication: &Publication) {
         let size = publication.notification.message.len();
         for recipient in &publication.recipients {
-            (self.activity.traffic).sent(&recipient.queue, caller, [size].into_iter());
+            (self.node.traffic).sent(&recipient.queue, caller, [size].into_iter());
         }
     }
 
@@ -259,6 +210,7 @@ impl Gateway {
         } = publication;
         let queue = &recipient.queue;
         let key = self
+            .node
             .cluster_keys
             .deduplication_key(queue.deduplication_key)?;
         let hash = routing::deduplication_hash(queue, key.as_deref(), group_id, deduplication_id);
@@ -281,11 +233,11 @@ impl Gateway {
     /// Checks that `queue` can keep a copy until its delivery time `at`.
     fn scheduled_copy(&self, queue: &QueueInfo, at: Timestamp) -> Result<DirectSend, ServiceError> {
         let seconds = queue.attributes.message_retention_seconds;
-        let reason = if !self.groups.shards.all_have(Feature::ScheduledPublications) {
+        let reason = if !self.node.shards.all_have(Feature::ScheduledPublications) {
             format!(
                 "{DELIVER_AT} is not available for topics until `squorum upgrade finish` has run"
             )
-        } else if at >= self.groups.meta.wall().plus_ms(u64::from(seconds) * 1000) {
+        } else if at >= self.node.meta.wall().plus_ms(u64::from(seconds) * 1000) {
             let name = &queue.name;
             format!(
                 "{DELIVER_AT} is too late, because the subscribed queue {name} keeps messages for {seconds} seconds"
@@ -314,17 +266,17 @@ fn check_size(bytes: usize) -> Result<(), ServiceError> {
 #[async_trait]
 impl Topics for Gateway {
     async fn catch_up(&self) -> Result<(), ServiceError> {
-        self.groups.meta.catch_up().await
+        self.node.meta.catch_up().await
     }
 
     async fn recipient(&self, queue: &QueueArn) -> Result<Arc<QueueInfo>, ServiceError> {
-        let queue = self.groups.meta.find_locally(&QueueKey::from(queue))?;
+        let queue = self.node.meta.find_locally(&QueueKey::from(queue))?;
         queue.ok_or(ServiceError::QueueDoesNotExist)
     }
 
     async fn check_key(&self, queue: &QueueInfo) -> Result<(), ServiceError> {
-        if self.encryptor.kms_key_id(queue).is_some() {
-            Box::pin(self.encryptor.message_key(queue)).await?;
+        if self.node.encryptor.kms_key_id(queue).is_some() {
+            Box::pin(self.node.encryptor.message_key(queue)).await?;
         }
         Ok(())
     }

@@ -16,7 +16,7 @@ impl Gateway {
     /// topic has no state, so of the available shards that have disk space, it uses the one that
     /// hosts the most partitions of its subscribed queues.
     pub(super) fn topic_shard(&self, publish: &Publish) -> ShardId {
-        let (publications, count) = (&publish.publications, self.cluster.shard_count);
+        let (publications, count) = (&publish.publications, self.node.shard_count);
         if publications
             .iter()
             .any(|it| it.deduplication_hash.is_some())
@@ -32,7 +32,7 @@ impl Gateway {
             }
         }
         let (available, turn) = (
-            |it: &ShardId| self.is_shard_available(*it) && self.disks.has_space(*it),
+            |it: &ShardId| self.is_shard_available(*it) && self.node.disks.has_space(*it),
             publications.first().map_or(0, |it| turn_of(it.id)),
         );
         let most = recipients
@@ -67,18 +67,18 @@ impl Gateway {
         group_id: &str,
         topic_shard: ShardId,
     ) -> Result<Partition, ServiceError> {
-        let count = self.cluster.shard_count;
+        let count = self.node.shard_count;
         let chosen = if queue.attributes.is_fifo() {
             let id = PartitionId::for_message_group(queue.id, queue.partition_count, group_id);
             queue.partition(id.index, count)
         } else if queue.is_confined() {
             queue.partition(0, count)
         } else {
-            let shards = usize::from(self.groups.shards.count());
+            let shards = usize::from(self.node.shards.count());
             let turn = turn_of(id);
             queue.partitions(count).min_by_key(|partition| {
                 let is_usable = self.is_shard_available(partition.shard)
-                    && self.disks.has_space_for(partition.shard, queue.id);
+                    && self.node.disks.has_space_for(partition.shard, queue.id);
                 let rank = copy_rank(queue, *partition, (topic_shard, shards), turn);
                 (!is_usable, rank)
             })
@@ -87,7 +87,7 @@ impl Gateway {
     }
 
     fn is_shard_available(&self, shard: ShardId) -> bool {
-        self.groups
+        self.node
             .shards
             .get(shard)
             .is_some_and(|it| it.is_available())

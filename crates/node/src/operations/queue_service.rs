@@ -16,7 +16,7 @@ use super::Gateway;
 #[async_trait]
 impl Queues for Gateway {
     fn is_being_restored(&self) -> bool {
-        self.groups.meta.fence.is_closed()
+        self.node.meta.fence.is_closed()
     }
 
     async fn create_queue(
@@ -125,7 +125,7 @@ impl Queues for Gateway {
     }
 
     fn local_tags(&self, queue: &QueueInfo) -> Result<QueueTags, ServiceError> {
-        Ok(self.groups.meta.tags(queue.id)?.unwrap_or_default())
+        Ok(self.node.meta.tags(queue.id)?.unwrap_or_default())
     }
 
     async fn add_permission(
@@ -159,7 +159,7 @@ impl Messages for Gateway {
         let results = self.send(caller, queue, entries).await?;
         let accepted = sizes.into_iter().zip(&results);
         let accepted = accepted.filter(|(_, result)| result.is_ok());
-        let traffic = &self.activity.traffic;
+        let traffic = &self.node.traffic;
         traffic.sent(queue, caller, accepted.map(|(size, _)| size));
         Ok(results)
     }
@@ -172,7 +172,7 @@ impl Messages for Gateway {
     ) -> Result<Delivery, ServiceError> {
         let delivery = self.receive(queue, request).await?;
         let count = delivery.messages.len();
-        self.activity.traffic.received(queue, caller, count);
+        self.node.traffic.received(queue, caller, count);
         Ok(delivery)
     }
 
@@ -184,7 +184,7 @@ impl Messages for Gateway {
     ) -> Result<Vec<Result<(), MessageError>>, ServiceError> {
         let results = self.delete(queue, &handles).await?;
         let count = results.iter().filter(|result| result.is_ok()).count();
-        self.activity.traffic.deleted(queue, caller, count);
+        self.node.traffic.deleted(queue, caller, count);
         Ok(results)
     }
 

@@ -25,10 +25,10 @@ impl Gateway {
         queue: &QueueInfo,
         tags: QueueTags,
     ) -> Result<(), ServiceError> {
-        let old = self.groups.meta.tags(queue.id)?.unwrap_or_default();
+        let old = self.node.meta.tags(queue.id)?.unwrap_or_default();
         let replaced = old.iter().filter(|(key, _)| tags.contains_key(*key));
         let growth = pair_bytes(tags.iter()) as i64 - pair_bytes(replaced) as i64;
-        let _reservation = self.quotas.reserve_metadata(&queue.account, growth)?;
+        let _reservation = self.node.quotas.reserve_metadata(&queue.account, growth)?;
         let controls = self.controls_in(&tags)?;
         let tag = TagQueue {
             queue: queue.id,
@@ -68,7 +68,7 @@ impl Gateway {
         queue: &QueueInfo,
         command: &Command,
     ) -> Result<(), ServiceError> {
-        match self.groups.meta.propose_for(caller, command).await? {
+        match self.node.meta.propose_for(caller, command).await? {
             Outcome::Tags(TagsOutcome::Changed) => Ok(()),
             Outcome::Tags(TagsOutcome::TooMany) => Err(ServiceError::TooManyTags {
                 queue: queue.name.clone(),
@@ -84,8 +84,8 @@ impl Gateway {
         &self,
         queue: &QueueInfo,
     ) -> Result<QueueTags, ServiceError> {
-        self.groups.meta.confirm().await?;
-        let tags = self.groups.meta.tags(queue.id)?;
+        self.node.meta.confirm().await?;
+        let tags = self.node.meta.tags(queue.id)?;
         tags.ok_or(ServiceError::QueueDoesNotExist)
     }
 
@@ -95,7 +95,7 @@ impl Gateway {
         queue: &QueueInfo,
         permission: Permission,
     ) -> Result<(), ServiceError> {
-        let _reservation = (self.quotas).reserve_metadata(&queue.account, PERMISSION_BYTES)?;
+        let _reservation = (self.node.quotas).reserve_metadata(&queue.account, PERMISSION_BYTES)?;
         let label = permission.label.clone();
         let command = Command::AddPermission(Box::new(AddPermission {
             queue: queue.id,
@@ -126,9 +126,9 @@ impl Gateway {
         command: &Command,
         label: String,
     ) -> Result<(), ServiceError> {
-        match self.groups.meta.propose_for(caller, command).await? {
+        match self.node.meta.propose_for(caller, command).await? {
             Outcome::Permission(PermissionOutcome::Changed) => {
-                self.groups.work.drive(queue.id, WorkKind::Configure).await
+                self.node.work.drive(queue.id, WorkKind::Configure).await
             }
             Outcome::Permission(PermissionOutcome::Rejected(rejection)) => {
                 Err(ServiceError::PermissionRejected { label, rejection })

@@ -58,7 +58,7 @@ impl Gateway {
         let _reservation = self.reserve_queue(caller, &name, bytes).await?;
         let partitions = self.new_partitions(&name, &attributes)?;
         let deduplication_key = match attributes.is_fifo() {
-            true => self.cluster_keys.current_deduplication_key().await?,
+            true => self.node.cluster_keys.current_deduplication_key().await?,
             false => 0,
         };
         let command = Command::CreateQueue(Box::new(CreateQueueCommand {
@@ -77,7 +77,7 @@ impl Gateway {
             deduplication_key,
             shards: partitions.shards.clone(),
         }));
-        let outcome = match self.groups.meta.propose_for(caller, &command).await? {
+        let outcome = match self.node.meta.propose_for(caller, &command).await? {
             Outcome::CreateQueue(outcome) => outcome,
             other => return Err(unexpected_outcome(&other)),
         };
@@ -101,7 +101,7 @@ impl Gateway {
         name: &QueueName,
     ) -> Result<Arc<QueueInfo>, ServiceError> {
         let (account, region, name) = (account.clone(), caller.region.clone(), name.clone());
-        self.groups
+        self.node
             .meta
             .find(&QueueKey {
                 account,
@@ -116,8 +116,8 @@ impl Gateway {
         caller: &Caller,
         request: &ListQueues,
     ) -> Result<QueueList, ServiceError> {
-        self.groups.meta.confirm().await?;
-        self.groups
+        self.node.meta.confirm().await?;
+        self.node
             .meta
             .list(&caller.account, &caller.region, request)
     }
@@ -127,9 +127,9 @@ impl Gateway {
         queue: &QueueInfo,
         page: &Page,
     ) -> Result<QueueList, ServiceError> {
-        self.groups.meta.confirm().await?;
+        self.node.meta.confirm().await?;
         let key = QueueKey::from_info(queue);
-        self.groups.meta.list_dead_letter_sources(&key, page)
+        self.node.meta.list_dead_letter_sources(&key, page)
     }
 
     pub(crate) async fn delete_queue(
@@ -138,12 +138,12 @@ impl Gateway {
         queue: &QueueInfo,
     ) -> Result<(), ServiceError> {
         let command = Command::DeleteQueue(DeleteQueue { queue: queue.id });
-        match self.groups.meta.propose_for(caller, &command).await? {
+        match self.node.meta.propose_for(caller, &command).await? {
             // Drop the queue that is named in the outcome, which is not necessarily the queue that
             // we looked up. If this request is a retry, the outcome comes from an earlier attempt,
             // which may have deleted an older queue with the same name.
             Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(queue)) => {
-                self.groups.work.drive(queue, WorkKind::Drop).await
+                self.node.work.drive(queue, WorkKind::Drop).await
             }
             Outcome::DeleteQueue(_) => Err(ServiceError::QueueDoesNotExist),
             other => Err(unexpected_outcome(&other)),
@@ -161,7 +161,7 @@ impl Gateway {
         let length = |policy: Option<&str>| policy.map_or(0, str::len) as i64;
         let old = length(queue.attributes.policy.as_deref());
         let growth = (changes.policy.as_ref()).map_or(0, |new| length(new.as_deref()) - old);
-        let _reservation = self.quotas.reserve_metadata(&queue.account, growth)?;
+        let _reservation = self.node.quotas.reserve_metadata(&queue.account, growth)?;
         let affects_sources = changes.redrive_allow_policy.is_some();
         let set = SetAttributes {
             queue: queue.id,
@@ -170,12 +170,9 @@ impl Gateway {
             rejects_conflicts: true,
         };
         let command = Command::SetAttributes(Box::new(set));
-        match self.groups.meta.propose_for(caller, &command).await? {
+        match self.node.meta.propose_for(caller, &command).await? {
             Outcome::SetAttributes(SetAttributesOutcome::Set) => {
-                self.groups
-                    .work
-                    .drive(queue.id, WorkKind::Configure)
-                    .await?;
+                self.node.work.drive(queue.id, WorkKind::Configure).await?;
                 if affects_sources {
                     Box::pin(self.configure_sources(queue)).await?;
                 }
@@ -205,13 +202,13 @@ impl Gateway {
             count_max: LIST_QUEUES_MAX,
         };
         let sources = self
-            .groups
+            .node
             .meta
             .list_dead_letter_sources(&QueueKey::from_info(queue), &page)?;
         for sources in sources.queues.chunks(CONCURRENT_SOURCES_MAX) {
             let configured = sources
                 .iter()
-                .map(|source| self.groups.work.drive(source.id, WorkKind::Configure));
+                .map(|source| self.node.work.drive(source.id, WorkKind::Configure));
             try_join_all(configured).await?;
         }
         Ok(())
@@ -228,9 +225,9 @@ impl Gateway {
             allows_recent_purge: self.limits.immediate_recreate_and_purge,
         };
         let command = Command::Purge(purge);
-        match self.groups.meta.propose_for(caller, &command).await? {
+        match self.node.meta.propose_for(caller, &command).await? {
             Outcome::Purge(PurgeOutcome::Purging { .. }) => {
-                self.groups.work.drive(queue.id, WorkKind::Purge).await
+                self.node.work.drive(queue.id, WorkKind::Purge).await
             }
             Outcome::Purge(PurgeOutcome::InProgress) => Err(ServiceError::PurgeInProgress {
                 queue: queue.name.clone(),
@@ -243,8 +240,8 @@ impl Gateway {
     /// Returns the attributes of a queue. They reflect every change that was acknowledged before the
     /// call.
     pub(crate) async fn current_queue(&self, id: QueueId) -> Result<Arc<QueueInfo>, ServiceError> {
-        self.groups.meta.confirm().await?;
-        let current = self.groups.meta.queue(id)?;
+        self.node.meta.confirm().await?;
+        let current = self.node.meta.queue(id)?;
         current.ok_or(ServiceError::QueueDoesNotExist)
     }
 
@@ -278,7 +275,7 @@ impl Gateway {
         deadline: Instant,
     ) -> Result<Counts, ServiceError> {
         let local = || self.count_locally(partition);
-        let remote = |leader| self.cluster.leaders.count(leader, partition, deadline);
+        let remote = |leader| self.node.leaders.count(leader, partition, deadline);
         self.query_leader(partition, deadline, local, remote).await
     }
 
@@ -302,7 +299,7 @@ impl Gateway {
 
     pub(super) fn request_id(&self) -> RequestId {
         let mut bytes = [0; 16];
-        self.entropy.fill(&mut bytes);
+        self.node.entropy.fill(&mut bytes);
         RequestId(bytes)
     }
 
@@ -318,7 +315,7 @@ impl Gateway {
             region,
             name,
         };
-        let found = self.groups.meta.find(&key).await?;
+        let found = self.node.meta.find(&key).await?;
         self.current_queue(found.id).await
     }
 
@@ -328,13 +325,13 @@ impl Gateway {
         &self,
         caller: &Caller,
     ) -> Result<Option<Effect>, ServiceError> {
-        if !self.groups.meta.may_have_other_attempts(caller)? {
+        if !self.node.meta.may_have_other_attempts(caller)? {
             return Ok(None);
         }
         let nothing = Command::DeleteQueue(DeleteQueue { queue: NO_QUEUE });
-        let task = match self.groups.meta.propose_for(caller, &nothing).await? {
+        let task = match self.node.meta.propose_for(caller, &nothing).await? {
             Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(queue)) => {
-                self.groups.work.drive(queue, WorkKind::Drop).await?;
+                self.node.work.drive(queue, WorkKind::Drop).await?;
                 None
             }
             Outcome::DeleteQueue(_) => return Ok(None),

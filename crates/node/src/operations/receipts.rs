@@ -16,7 +16,10 @@ use squorum_types::{PartitionId, QueueId, ReceiptHandle, lease_handle};
 use super::execute::{entry_results, message_error};
 use crate::encryption::encode_cause;
 use crate::operations::Gateway;
-use crate::requests::RequestOptions;
+use crate::shards::{Proposal, SharedEntry};
+
+/// With more messages than this in flight, consumers may be limited by the speed of their deletes.
+const LIGHT_LOAD_IN_FLIGHT_MAX: u64 = 32;
 
 type Results = Vec<Result<(), MessageError>>;
 
@@ -37,21 +40,40 @@ impl Gateway {
             .map(|(partition, entries)| async move {
                 let build = |queue: &QueueInfo| {
                     let deliveries = entries.iter().map(|(_, delivery)| *delivery).collect();
-                    let partition = Some(partition.into());
-                    Operation::Delete(Delete {
-                        partition,
+                    let delete = Operation::Delete(Delete {
+                        partition: Some(partition.into()),
                         version: queue.version,
                         deliveries,
-                    })
+                    });
+                    Proposal {
+                        shared_entry: self.entry_for_delete(queue, partition),
+                        ..delete.into()
+                    }
                 };
-                let outcome = self
-                    .execute(queue, partition, RequestOptions::default(), build)
-                    .await;
+                let outcome = self.execute(queue, partition, build).await;
                 let expired = MessageError::ReceiptHandleExpired;
                 let result = entry_results(outcome, expired);
                 (entries, result)
             });
         merge(results, join_all(calls).await)
+    }
+
+    /// Decides whether a delete waits for the next send, and shares its entry.
+    ///
+    /// A late response costs no throughput while other consumers are idle. In a FIFO queue, however,
+    /// it would keep the message's group locked. At a distance, the saved entry is not worth the wait.
+    fn entry_for_delete(&self, queue: &QueueInfo, partition: PartitionId) -> SharedEntry {
+        match self.shard_of(queue, partition) {
+            Ok(shard)
+                if !queue.attributes.is_fifo()
+                    && shard.has_waiters(partition)
+                    && shard.status(partition).in_flight <= LIGHT_LOAD_IN_FLIGHT_MAX
+                    && !shard.session.pacing().is_mostly_wire() =>
+            {
+                SharedEntry::WithNextSend
+            }
+            _ => SharedEntry::None,
+        }
     }
 
     /// Decodes receipt handles and groups them by partition.
@@ -63,11 +85,11 @@ impl Gateway {
         queue: &QueueInfo,
         handles: impl Iterator<Item = &'a str>,
     ) -> Result<(ByPartition, Results), ServiceError> {
-        let keys = self.cluster_keys.receipt_handle_keys()?;
+        let keys = self.node.cluster_keys.receipt_handle_keys()?;
         let mut by_partition = ByPartition::new();
         let mut results = Vec::new();
         for (position, text) in handles.enumerate() {
-            match keys.decode(text, || self.groups.meta.wall()) {
+            match keys.decode(text, || self.node.meta.wall()) {
                 Some(handle) if handle.partition.queue == queue.id => {
                     let ReceiptHandle {
                         partition,
@@ -99,7 +121,7 @@ impl Gateway {
         // Queue IDs are assigned in increasing order, and the local replica already contains
         // `queue`. The replica has therefore seen every queue with a lower ID, so if one of those
         // is missing, it must have been deleted.
-        if issuer < queue.id && matches!(self.groups.meta.live_queue(issuer), Ok(None)) {
+        if issuer < queue.id && matches!(self.node.meta.live_queue(issuer), Ok(None)) {
             MessageError::ReceiptHandleOfDeletedQueue
         } else {
             MessageError::ReceiptHandleOfAnotherQueue
@@ -147,9 +169,7 @@ impl Gateway {
                         changes,
                     })
                 };
-                let outcome = self
-                    .execute(queue, partition, RequestOptions::default(), build)
-                    .await;
+                let outcome = self.execute(queue, partition, build).await;
                 let expired = MessageError::MessageNotAvailable;
                 let result = entry_results(outcome, expired);
                 (grouped, result)
@@ -165,13 +185,13 @@ impl Gateway {
         }
         // The change must not fail for lack of a key, so the text is left out in that case.
         let key = match is_stored {
-            true => self.encryptor.message_key(queue).await.ok(),
+            true => self.node.encryptor.message_key(queue).await.ok(),
             false => None,
         };
         let encode = |error: &String| {
             let cause = Cause {
                 kind: CauseKind::Error,
-                at: self.groups.meta.wall(),
+                at: self.node.meta.wall(),
                 text: key.as_ref().map(|_| error.clone()).unwrap_or_default(),
             };
             encode_cause(&cause, key.as_ref().and_then(Option::as_deref))

@@ -23,7 +23,7 @@ use parking_lot::Mutex;
 use squorum_meta::command::ChangeRecords;
 use squorum_store::{StoreError, View};
 use squorum_types::service::{
-    MoveTask, QueueInfo, Quota, QuotaError, QuotaKind, QuotaUsage, ResourceKind, ServiceError,
+    Quota, QuotaError, QuotaKind, QuotaUsage, ResourceKind, ServiceError,
 };
 use squorum_types::{AccountId, Region};
 
@@ -134,15 +134,8 @@ impl AccountQuotas {
         Ok(reserved.map_err(|error| self.reject(error))?)
     }
 
-    /// Returns `true` if a move task has to pause. This happens when it moves messages to a
-    /// different account and that account has reached its storage quota.
-    pub(crate) fn pauses_move(&self, source: &QueueInfo, task: &MoveTask) -> bool {
-        let destination = task.destination.as_ref();
-        destination.is_some_and(|to| self.blocks_move(&source.account, &to.account))
-    }
-
     /// Returns `true` if `to` is a different account that has reached its storage quota.
-    pub fn blocks_move(&self, from: &AccountId, to: &AccountId) -> bool {
+    pub(crate) fn blocks_move(&self, from: &AccountId, to: &AccountId) -> bool {
         let stored = self.stored_bytes.as_ref();
         stored.is_some_and(|stored| to != from && stored.is_full(to))
     }
@@ -161,7 +154,7 @@ impl AccountQuotas {
         error
     }
 
-    pub(crate) fn observe(&self, meta: &impl View) -> QuotaObservation {
+    pub fn observe(&self, meta: &impl View) -> QuotaObservation {
         let (options, stored) = (&self.options, self.stored_bytes.as_ref());
         let mut stored = stored.map_or_else(Vec::new, |stored| stored.by_account(meta));
         let defined = self

@@ -71,14 +71,14 @@ impl Gateway {
             for node in self.other_holders(shard) {
                 self.fetch_from(node, shard, &mut wanted).await?;
             }
-            let wall_ahead_ms = read_wall_ahead_ms(&self.groups.store, shard)?;
+            let wall_ahead_ms = read_wall_ahead_ms(&self.node.store, shard)?;
             let mut wanted = wanted.into_iter().peekable();
             for key in keys {
                 let stub = wanted.next_if(|it| it.row.key() == key);
                 let outcome = stub.as_ref().map_or(RepairOutcome::NoStub, |it| it.outcome);
                 let open = stub.filter(Wanted::is_open);
                 let message = open.and_then(|it| self.name(it.row.describe(wall_ahead_ms)));
-                self.damage.settle(key.clone(), outcome, message);
+                self.node.damage.settle(key.clone(), outcome, message);
                 outcomes.push(outcome);
             }
         }
@@ -94,12 +94,12 @@ impl Gateway {
 
     /// Makes the repairs durable. They are not in the log, so a restart would not repeat them.
     pub(super) async fn flush_store(&self) -> Result<(), StoreError> {
-        let store = self.groups.store.clone();
-        self.groups.apply_on.run(move || store.flush()).await
+        let store = self.node.store.clone();
+        self.node.apply_on.run(move || store.flush()).await
     }
 
     pub(super) fn other_holders(&self, shard: ShardId) -> Vec<NodeId> {
-        let (membership, own) = (self.cluster.membership.get(), self.cluster.view.node());
+        let (membership, own) = (self.node.membership.get(), self.node.view.node());
         let members = membership.members.iter().map(|member| member.node);
         let holds = |node: &NodeId| membership.holds(*node, GroupId::for_shard(shard));
         members.filter(|node| *node != own).filter(holds).collect()
@@ -108,7 +108,7 @@ impl Gateway {
     /// Adds the ARN of the message's queue. Returns `None` if the message only awaits garbage
     /// collection, because its queue has been deleted.
     fn name(&self, message: DamagedMessage) -> Option<DamagedMessage> {
-        let queue = self.groups.meta.live_queue(QueueId(message.queue)).ok()??;
+        let queue = self.node.meta.live_queue(QueueId(message.queue)).ok()??;
         let queue_arn = queue.arn().to_string();
         Some(DamagedMessage {
             queue_arn,
@@ -122,7 +122,7 @@ impl Gateway {
         shard: ShardId,
         keys: &[Bytes],
     ) -> Result<Vec<Wanted>, StoreError> {
-        let (store, keys) = (self.groups.store.clone(), keys.to_vec());
+        let (store, keys) = (self.node.store.clone(), keys.to_vec());
         let read = move || {
             let rows = keys
                 .iter()
@@ -136,7 +136,7 @@ impl Gateway {
             });
             Ok(wanted.collect())
         };
-        self.groups.apply_on.run(read).await
+        self.node.apply_on.run(read).await
     }
 
     /// Asks one node for the bodies that are still missing, and stores those that it has. Returns
@@ -183,7 +183,7 @@ impl Gateway {
         shard: ShardId,
         bodies: Vec<WantedBody>,
     ) -> Option<FetchBodiesResponse> {
-        if !self.cluster.view.is_alive(node) {
+        if !self.node.view.is_alive(node) {
             return None;
         }
         let shard = shard.0.into();
@@ -191,7 +191,7 @@ impl Gateway {
         let rpc = |mut client: Client| async move { client.fetch_bodies(request).await };
         let deadline = Instant::now() + self.time_limits().scale(FETCH_TIMEOUT);
         let response = self
-            .cluster
+            .node
             .leaders
             .send_on(Lane::Snapshot, node, deadline, rpc);
         response.await.ok().filter(|it| !it.bodies.is_empty())
@@ -203,11 +203,11 @@ impl Gateway {
         shard: ShardId,
         bodies: Vec<(StubRow, Bytes)>,
     ) -> Result<Vec<RepairOutcome>, StoreError> {
-        let (store, count) = (self.groups.store.clone(), bodies.len());
-        let written = match self.groups.shards.replica(shard).filter(|_| count > 0) {
+        let (store, count) = (self.node.store.clone(), bodies.len());
+        let written = match self.node.shards.replica(shard).filter(|_| count > 0) {
             Some(replica) => {
                 let write = move || replica.group.between_batches(|| write(&store, &bodies));
-                self.groups.apply_on.run(write).await
+                self.node.apply_on.run(write).await
             }
             None => None,
         };

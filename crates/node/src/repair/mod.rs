@@ -21,6 +21,5 @@ mod scrubber;
 mod snapshots;
 mod source;
 
-pub use self::repairer::Repairer;
 pub use self::scrubber::Scrubber;
 pub use self::snapshots::IncomingStubs;

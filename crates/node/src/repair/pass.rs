@@ -50,7 +50,7 @@ impl<'a> Pass<'a> {
         gateway: &'a Gateway,
         position: &Bytes,
     ) -> Result<Option<String>, PassError> {
-        let (store, log) = (&gateway.groups.store, &gateway.groups.log);
+        let (store, log) = (&gateway.node.store, &gateway.node.log);
         let mut pass = Pass {
             gateway,
             total_bytes: store.stored_bytes() + log.health().retained_bytes,
@@ -63,12 +63,12 @@ impl<'a> Pass<'a> {
         let is_log_damaged = pass.scrub_log().await?;
         pass.flush().await?;
         let mut scrubber = store.scrubber();
-        for range in ranges(gateway.groups.shards.count(), position) {
+        for range in ranges(gateway.node.shards.count(), position) {
             scrubber = pass.scrub_range(scrubber, range).await?;
         }
-        gateway.groups.apply_on.run(move || drop(scrubber)).await;
+        gateway.node.apply_on.run(move || drop(scrubber)).await;
         // The pass has not seen the known stubs that have been deleted or moved in the meantime.
-        gateway.repair(&gateway.damage.stubs()).await?;
+        gateway.repair(&gateway.node.damage.stubs()).await?;
         // Another node may give up its copies as soon as this pass counts as complete.
         pass.flush().await?;
         let deadline = Instant::now() + DISCARD_TIMEOUT;
@@ -99,9 +99,9 @@ impl<'a> Pass<'a> {
     async fn scrub_log(&mut self) -> Result<bool, LogError> {
         let (mut next, mut is_damaged) = (Some(ScrubPosition::default()), false);
         while let Some(position) = next {
-            let log = self.gateway.groups.log.clone();
+            let log = self.gateway.node.log.clone();
             let step = move || log.scrub(position, STEP_BYTES);
-            let scrubbed = self.gateway.groups.apply_on.run(step).await?;
+            let scrubbed = self.gateway.node.apply_on.run(step).await?;
             next = scrubbed.next;
             is_damaged |= scrubbed.damaged_segment.is_some();
             self.pace(scrubbed.bytes).await;
@@ -118,7 +118,7 @@ impl<'a> Pass<'a> {
         while let Some(start) = next {
             if self.position_set_at.elapsed() >= POSITION_INTERVAL {
                 self.position_set_at = Instant::now();
-                self.gateway.damage.set_position(start.clone());
+                self.gateway.node.damage.set_position(start.clone());
             }
             let end = range.end.clone();
             let step = move || {
@@ -129,15 +129,21 @@ impl<'a> Pass<'a> {
                     });
                 (scrubber, scrubbed, stubs)
             };
-            let (returned, scrubbed, mut stubs) = self.gateway.groups.apply_on.run(step).await;
+            let (returned, scrubbed, mut stubs) = self.gateway.node.apply_on.run(step).await;
             let scrubbed = scrubbed?;
             (scrubber, next) = (returned, scrubbed.next);
             if let Some(damage) = scrubbed.damage.filter(|_| self.store_damage.is_none()) {
                 tracing::error!(damage, "a scrub has found damage in the state store");
-                self.gateway.damage.set_store_damage(Some(damage.clone()));
+                self.gateway
+                    .node
+                    .damage
+                    .set_store_damage(Some(damage.clone()));
                 self.store_damage = Some(damage);
             }
-            self.gateway.damage.count_repairs(scrubbed.rewritten_bodies);
+            self.gateway
+                .node
+                .damage
+                .count_repairs(scrubbed.rewritten_bodies);
             stubs.sort();
             stubs.dedup();
             self.gateway.repair(&stubs).await?;
@@ -150,7 +156,7 @@ impl<'a> Pass<'a> {
     async fn pace(&mut self, bytes: u64) {
         self.read_bytes += bytes;
         let percent = (self.read_bytes * 100 / self.total_bytes.max(1)).min(99);
-        self.gateway.damage.advance_pass(bytes, percent as u32);
+        self.gateway.node.damage.advance_pass(bytes, percent as u32);
         let rate = BYTES_PER_SECOND.max(self.total_bytes / PASS_SECONDS_MAX);
         let due_at = self.next_step_at + Duration::from_micros(bytes * 1_000_000 / rate);
         // A slow step does not entitle the following ones to a burst.

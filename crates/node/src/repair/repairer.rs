@@ -5,53 +5,36 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
-use squorum_cluster::stopped;
+use squorum_cluster::tasks::warn_on_error;
 use squorum_queue::{FoundBody, StubRow, find_body, shard_of_key};
 use squorum_store::{StateStore, StoreError};
-use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::fetch::STUBS_PER_REQUEST;
-use crate::damage::{Damage, RepairOutcome};
-use crate::operations::{Gateway, WeakGateway};
+use crate::damage::RepairOutcome;
+use crate::operations::Gateway;
 
 const ROUND_PAUSE: Duration = Duration::from_millis(200);
 
-pub struct Repairer {
-    pub gateway: WeakGateway,
-    pub damage: Arc<Damage>,
-}
-
-impl Repairer {
+impl Gateway {
+    /// Returns the task that keeps trying to repair the known stubs.
     #[inline(never)]
-    pub fn run(self, mut shutdown: watch::Receiver<bool>) -> BoxFuture<'static, ()> {
+    pub fn run_repairer(self: Arc<Self>) -> BoxFuture<'static, ()> {
         Box::pin(async move {
-            tokio::select! {
-                biased;
-                () = stopped(&mut shutdown) => {}
-                () = self.repair_repeatedly() => {}
+            let damage = &self.node.damage;
+            loop {
+                let Some(mut keys) = damage.due_stubs(STUBS_PER_REQUEST) else {
+                    damage.found.notified().await;
+                    continue;
+                };
+                keys.sort();
+                let repaired = self.repair_durably(&keys).await;
+                warn_on_error("could not repair damaged messages; will retry", repaired);
+                sleep(ROUND_PAUSE).await;
             }
         })
     }
 
-    async fn repair_repeatedly(&self) {
-        loop {
-            let Some(mut keys) = self.damage.due_stubs(STUBS_PER_REQUEST) else {
-                self.damage.found.notified().await;
-                continue;
-            };
-            keys.sort();
-            if let Some(gateway) = self.gateway.get()
-                && let Err(error) = gateway.repair_durably(&keys).await
-            {
-                tracing::warn!(%error, "could not repair damaged messages; will retry");
-            }
-            sleep(ROUND_PAUSE).await;
-        }
-    }
-}
-
-impl Gateway {
     async fn repair_durably(&self, keys: &[Bytes]) -> Result<(), StoreError> {
         if self.repair(keys).await?.contains(&RepairOutcome::Repaired) {
             self.flush_store().await?;
@@ -61,7 +44,7 @@ impl Gateway {
 
     /// Fills stubs from the store that this node used before it rebuilt itself.
     pub async fn repair_from(&self, old: &StateStore, keys: Vec<Bytes>) -> Result<(), StoreError> {
-        let (store, apply_on) = (&self.groups.store, self.groups.apply_on);
+        let (store, apply_on) = (&self.node.store, self.node.apply_on);
         for key in keys {
             let (store, old, shard) = (store.clone(), old.clone(), shard_of_key(&key));
             let find = move || {

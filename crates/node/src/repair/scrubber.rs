@@ -4,81 +4,71 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use squorum_cluster::{ClusterPeers, stopped};
+use squorum_cluster::ClusterPeers;
+use squorum_cluster::tasks::{debug_on_error, warn_on_error};
 use squorum_proto::cluster::ScrubReport;
 use squorum_store::Store;
-use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::pass::Pass;
 use super::rebuild::may_rebuild;
-use crate::operations::{Gateway, WeakGateway};
+use crate::operations::Gateway;
 use crate::replicas::StorageFormats;
 
 const INTERVAL: Duration = Duration::from_millis(500);
 const RETRY_PAUSE: Duration = Duration::from_secs(30);
 
 pub struct Scrubber {
-    pub gateway: WeakGateway,
+    pub gateway: Arc<Gateway>,
     pub members: ClusterPeers,
     pub formats: StorageFormats,
 }
 
 impl Scrubber {
     #[inline(never)]
-    pub fn run(self, mut shutdown: watch::Receiver<bool>) -> BoxFuture<'static, ()> {
+    pub fn run(self) -> BoxFuture<'static, ()> {
         Box::pin(async move {
-            tokio::select! {
-                biased;
-                () = stopped(&mut shutdown) => {}
-                () = self.follow_cluster() => {}
-                () = self.scrub_repeatedly() => {}
-            }
+            futures::join!(self.follow_cluster(), self.scrub_repeatedly());
         })
     }
 
     /// Waits for the next round in which the store can replace damaged bodies with stubs.
-    async fn next_round(&self) -> Arc<Gateway> {
-        loop {
+    async fn next_round(&self) {
+        sleep(INTERVAL).await;
+        while !self.formats.has_stubs() {
             sleep(INTERVAL).await;
-            if let Some(gateway) = self.gateway.get().filter(|_| self.formats.has_stubs()) {
-                return gateway;
-            }
         }
     }
 
     async fn scrub_repeatedly(&self) {
+        let (damage, meta) = (&self.gateway.node.damage, &self.gateway.node.meta);
         loop {
-            let gateway = self.next_round().await;
-            let (damage, groups) = (&gateway.damage, &gateway.groups);
-            let Some(start) = damage.begin_pass(groups.meta.wall()) else {
+            self.next_round().await;
+            let Some(start) = damage.begin_pass(meta.wall()) else {
                 continue;
             };
-            match Pass::run(&gateway, &start.position).await {
-                Ok(store_damage) => {
-                    damage.set_store_damage(store_damage);
-                    damage.complete_pass(&start, groups.meta.wall());
-                    save(&gateway, true).await;
-                    tracing::debug!("scrub complete");
-                }
-                Err(error) => {
-                    tracing::warn!(%error, "could not complete a scrub; will retry");
-                    damage.abandon_pass();
-                    sleep(RETRY_PAUSE).await;
-                }
+            let pass = Pass::run(&self.gateway, &start.position).await;
+            if let Some(found) = warn_on_error("could not complete a scrub; will retry", pass) {
+                damage.set_store_damage(found);
+                damage.complete_pass(&start, meta.wall());
+                save(&self.gateway, true).await;
+                tracing::debug!("scrub complete");
+            } else {
+                damage.abandon_pass();
+                sleep(RETRY_PAUSE).await;
             }
         }
     }
 
     /// Takes up the requests of the other members, and waits for a safe time to rebuild.
     async fn follow_cluster(&self) {
-        let mut awaited_pass = None;
+        let (gateway, mut awaited_pass) = (&self.gateway, None);
         loop {
-            let gateway = self.next_round().await;
-            let damage = &gateway.damage;
+            self.next_round().await;
+            let damage = &gateway.node.damage;
             gateway.observe_scrub_requests();
             if !damage.is_saved() {
-                save(&gateway, false).await;
+                save(gateway, false).await;
             }
             let Some(reason) = damage.store_damage() else {
                 awaited_pass = None;
@@ -96,26 +86,25 @@ impl Scrubber {
 
 /// Writes the scrubber's progress. `flushes` also makes it and the repairs durable.
 async fn save(gateway: &Gateway, flushes: bool) {
-    let (damage, store) = (Arc::clone(&gateway.damage), gateway.groups.store.clone());
+    let (damage, store) = (Arc::clone(&gateway.node.damage), gateway.node.store.clone());
     let save = move || {
         damage.save(&store)?;
         if flushes { store.flush() } else { Ok(()) }
     };
-    if let Err(error) = gateway.groups.apply_on.run(save).await {
-        tracing::debug!(%error, "could not save the progress of the scrubber");
-    }
+    let saved = gateway.node.apply_on.run(save).await;
+    debug_on_error("could not save the progress of the scrubber", saved);
 }
 
 impl Gateway {
     /// Takes up the highest request number that any member has reported.
     pub fn observe_scrub_requests(&self) {
-        let membership = self.cluster.membership.get();
+        let membership = self.node.membership.get();
         let reports = membership
             .members
             .iter()
-            .filter_map(|it| self.cluster.view.report(it.node));
+            .filter_map(|it| self.node.view.report(it.node));
         let numbers = reports.filter_map(|it| Some(it.scrub.as_ref()?.requested_pass));
-        self.damage.observe_request(numbers.max().unwrap_or(0));
+        self.node.damage.observe_request(numbers.max().unwrap_or(0));
     }
 
     /// Returns `true` if every member has completed the pass `number` and lacks no body.
@@ -124,7 +113,7 @@ impl Gateway {
         let is_complete = |it: &ScrubReport| {
             it.completed_pass >= number && it.damaged_message_count + it.unresolved_messages == 0
         };
-        let (view, membership) = (&self.cluster.view, self.cluster.membership.get());
+        let (view, membership) = (&self.node.view, self.node.membership.get());
         let others = membership
             .members
             .iter()
@@ -134,11 +123,11 @@ impl Gateway {
     }
 
     pub fn scrub_report(&self, messages_max: usize) -> ScrubReport {
-        let log = self.groups.log.health();
+        let log = self.node.log.health();
         ScrubReport {
             damaged_segments: log.damaged_segments as u32,
             discarded_segments: log.discarded_segments,
-            ..self.damage.report(messages_max)
+            ..self.node.damage.report(messages_max)
         }
     }
 }

@@ -28,16 +28,16 @@ impl Gateway {
         shard: ShardId,
         wanted: Vec<WantedBody>,
     ) -> Result<FetchBodiesResponse, StoreError> {
-        let store = self.groups.store.clone();
+        let store = self.node.store.clone();
         let read = move || read_bodies(&store, shard, wanted);
-        self.groups.apply_on.run(read).await
+        self.node.apply_on.run(read).await
     }
 
     /// Offers a replica that has moved away to the nodes that hold the shard now. Returns `true` if
     /// none of the running ones needs it any more.
     pub async fn offer_replica(&self, shard: ShardId) -> bool {
         let mut holders = self.other_holders(shard);
-        holders.retain(|node| self.cluster.view.is_alive(*node));
+        holders.retain(|node| self.node.view.is_alive(*node));
         let deadline = Instant::now() + self.time_limits().scale(OFFER_TIMEOUT);
         let offers = holders.iter().map(async |node| {
             let request = OfferReplicaRequest {
@@ -45,7 +45,7 @@ impl Gateway {
             };
             let rpc = |mut client: Client| async move { client.offer_replica(request).await };
             let response = self
-                .cluster
+                .node
                 .leaders
                 .send_on(Lane::Request, *node, deadline, rpc);
             response.await.is_ok_and(|it| it.is_done)
@@ -59,7 +59,7 @@ impl Gateway {
         source: NodeId,
         shard: ShardId,
     ) -> Result<bool, StoreError> {
-        let (keys, may_have_others) = self.damage.stubs_of(shard);
+        let (keys, may_have_others) = self.node.damage.stubs_of(shard);
         let mut is_done = !may_have_others;
         for keys in keys.chunks(STUBS_PER_REQUEST) {
             let mut wanted = self.read_stubs(shard, keys).await?;

@@ -6,5 +6,4 @@ pub(crate) mod request;
 pub(crate) mod settlement;
 
 pub use self::outcome::{CommandResult, OperationError, unexpected};
-pub use self::request::RequestOptions;
-pub(crate) use self::request::{Admission, Reply};
+pub(crate) use self::request::Reply;

@@ -16,7 +16,7 @@ pub(crate) struct Request {
     /// See [`RestoreFence`](crate::restore_fence::RestoreFence).
     pub(crate) restore_number: u32,
     pub(crate) reply: oneshot::Sender<Reply>,
-    pub(crate) terms: RequestOptions,
+    pub(crate) options: RequestOptions,
     /// Requests that follow this one in the same batch.
     pub(crate) companions: Vec<Request>,
 }
@@ -31,7 +31,7 @@ impl Request {
             operation,
             restore_number,
             reply,
-            terms: RequestOptions::default(),
+            options: RequestOptions::default(),
             companions: Vec::new(),
         }
     }
@@ -39,19 +39,12 @@ impl Request {
 
 /// Data that accompanies an operation but is not written to the log.
 #[derive(Clone, Debug, Default)]
-pub struct RequestOptions {
-    /// The permit that counts this operation against the gateway's capacity. It is held for as long
-    /// as the request exists, even if the caller has stopped waiting.
-    #[expect(
-        dead_code,
-        reason = "the field is never read, but dropping it would release its permits"
-    )]
-    pub(crate) admission: Option<Admission>,
+pub(crate) struct RequestOptions {
+    /// The memory that the client's request has reserved. It stays reserved for as long as the
+    /// operation is pending, even if the caller has stopped waiting.
+    pub(crate) memory: Option<Arc<Share>>,
     /// If set, the leader proposes this receive only if the given partition has messages available.
-    pub(crate) fresh: Option<PartitionId>,
+    pub(crate) skip_if_empty: Option<PartitionId>,
 }
-
-/// A capacity permit that is shared by all operations of one client request.
-pub(crate) type Admission = Arc<Share>;
 
 pub(crate) type Reply = Result<CommandResult, OperationError>;

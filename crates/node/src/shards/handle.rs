@@ -33,18 +33,14 @@ impl ShardHandle {
             let (entropy, fence) = (Arc::clone(&context.entropy), context.fence.clone());
             let (mut run, session) = GatewaySession::new(route.clone(), entropy, fence);
             run.waits_for_transfers = waits_for_transfers;
-            tokio::spawn(run.run(context.shutdown.clone()));
+            context.tasks.spawn("session", run.run());
             session
         };
-        let (remote, mut shutdown) = (Arc::clone(&link), context.shutdown.clone());
-        tokio::spawn(async move {
-            tokio::select! {
-                biased;
-                () = squorum_cluster::stopped(&mut shutdown) => {}
-                () = search_on_request(&remote) => {}
-                () = watch_mirror(&remote) => {}
-            }
+        let (searched, mirrored, tasks) = (Arc::clone(&link), Arc::clone(&link), &context.tasks);
+        tasks.spawn("leader-search", async move {
+            search_on_request(&searched).await
         });
+        tasks.spawn("mirror", async move { watch_mirror(&mirrored).await });
         ShardHandle {
             session: start_session(false),
             publish_session: start_session(true),

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use squorum_cluster::{LogClock, stopped};
+use squorum_cluster::LogClock;
+use squorum_cluster::tasks::Tasks;
 use squorum_consensus::{Group, StartError};
 use squorum_types::{GroupId, PartitionId, ShardId};
 use tokio::sync::watch;
@@ -35,9 +36,8 @@ pub struct Replica {
     pub load: LoadMeter,
     /// The proposer, which accepts batches from all gateways while this node is the leader.
     pub proposer: ProposerHandle,
-    /// Stops the replica's tasks. Each of them holds a receiver until it has ended.
-    stop: watch::Sender<bool>,
-    node_shutdown: watch::Receiver<bool>,
+    /// The tasks that end when the replica or the node stops.
+    pub tasks: Tasks,
 }
 
 impl Replica {
@@ -88,10 +88,9 @@ impl Replica {
                 incidents,
                 load,
                 proposer,
-                stop: watch::Sender::new(false),
-                node_shutdown: shard.context.shutdown.clone(),
+                tasks: shard.context.tasks.child(),
             });
-            replica.spawn(run.run());
+            replica.tasks.spawn("proposer", run.run());
             Ok(replica)
         })
     }
@@ -102,28 +101,9 @@ impl Replica {
         self.proposer.level()
     }
 
-    /// Spawns a task that is cancelled when the replica or the node stops.
-    pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
-        let (mut stop, mut shutdown) = (self.stop.subscribe(), self.node_shutdown.clone());
-        tokio::spawn(async move {
-            tokio::select! {
-                biased;
-                () = task => {}
-                () = stopped(&mut stop) => {}
-                () = stopped(&mut shutdown) => {}
-            }
-        });
-    }
-
-    /// Returns `true` if this replica or the whole node has been told to stop.
-    pub(crate) fn is_stopping(&self) -> bool {
-        *self.stop.borrow() || *self.node_shutdown.borrow()
-    }
-
     /// Stops the tasks and the Raft group. The replica writes nothing after this returns.
     pub async fn stop(&self) {
-        self.stop.send_replace(true);
-        self.stop.closed().await;
+        self.tasks.stop().await;
         self.group.shutdown().await;
     }
 

@@ -185,7 +185,7 @@ impl Route {
         match replica.proposer.submit(batch).await {
             // The shard has moved to other nodes. An earlier attempt may have been applied, so the
             // batch must be resubmitted there instead of failing.
-            Err(SubmitError::Stopped) if replica.is_stopping() => not_leader,
+            Err(SubmitError::Stopped) if replica.tasks.is_stopping() => not_leader,
             response => response,
         }
     }

@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
+use squorum_cluster::tasks::Tasks;
 use squorum_cluster::{ClusterView, MembershipWatch};
 use squorum_meta::{ClusterMembership, SHARDS_MAX};
 use squorum_types::service::ServiceError;
@@ -27,7 +28,7 @@ pub struct ShardContext {
     /// Signaled when a shard starts or stops using its local replica, and when a queue gains
     /// partitions. Waiting polls then register again.
     pub routing: watch::Sender<()>,
-    pub shutdown: watch::Receiver<bool>,
+    pub tasks: Tasks,
     /// The feature level that a shard must have before it accepts commands. It is the initial level
     /// of the cluster, but at least the minimum level.
     pub required_level: u32,

@@ -33,10 +33,10 @@ mod record;
 mod report;
 mod seed_watch;
 mod seeds;
-mod shutdown;
 mod status;
 mod stored_groups;
 mod stragglers;
+pub mod tasks;
 #[cfg(test)]
 mod testing;
 mod view;
@@ -63,7 +63,6 @@ pub use self::record::{ClusterRecord, Stage, read_record, write_record};
 pub use self::report::{DigestAt, GroupReport, NodeReport, RejectedPeer, ReportSource, Reporter};
 pub use self::seed_watch::{Seed, SeedState, SeedWatch};
 pub use self::seeds::Seeds;
-pub use self::shutdown::stopped;
 pub use self::status::{
     ClusterHealth, ClusterStatus, FeatureLevels, Finding, FindingKind, GroupCondition, GroupStatus,
     MembershipStatus, NodeNames, NodeState, NodeStatus, PlacementStatus, ReplicaStatus, Severity,

@@ -10,7 +10,6 @@ use squorum_store::StateStore;
 use tokio::sync::watch;
 
 use super::{ClusterView, Introducer};
-use crate::stopped;
 
 /// The receiving half of the membership channel. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -59,17 +58,6 @@ impl MembershipWatch {
             std::future::pending().await
         }
     }
-
-    /// Returns the next membership, or `None` once `shutdown` is signaled.
-    async fn next(
-        &mut self,
-        shutdown: &mut watch::Receiver<bool>,
-    ) -> Option<Arc<ClusterMembership>> {
-        tokio::select! {
-            () = self.changed() => Some(self.get()),
-            () = stopped(shutdown) => None,
-        }
-    }
 }
 
 /// The task that applies membership changes to the address book, the cluster view and the cluster
@@ -85,19 +73,20 @@ pub struct MembershipUpdater {
 }
 
 impl MembershipUpdater {
-    /// Runs until `shutdown` is signaled.
-    pub async fn run(self, shutdown: watch::Receiver<bool>) {
+    pub async fn run(self) {
         // Use separate loops, so that a slow flush does not delay the next change in memory.
         let apply = async {
-            let (mut changes, mut shutdown) = (self.membership.clone(), shutdown.clone());
-            while let Some(membership) = changes.next(&mut shutdown).await {
-                self.apply(&membership);
+            let mut membership = self.membership.clone();
+            loop {
+                membership.changed().await;
+                self.apply(&membership.get());
             }
         };
         let persist = async {
-            let (mut changes, mut shutdown) = (self.membership.clone(), shutdown.clone());
-            while let Some(membership) = changes.next(&mut shutdown).await {
-                self.persist(&membership).await;
+            let mut membership = self.membership.clone();
+            loop {
+                membership.changed().await;
+                self.persist(&membership.get()).await;
             }
         };
         futures::join!(apply, persist);

@@ -13,11 +13,10 @@ use futures::future::join_all;
 use parking_lot::Mutex;
 use squorum_meta::ClusterId;
 use squorum_peer::Peers;
-use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use crate::bootstrap::request_introduction;
-use crate::{Introduction, MembershipWatch, Stage, stopped};
+use crate::{Introduction, MembershipWatch, Stage};
 
 const INTERVAL: Duration = Duration::from_secs(1);
 /// How long we continue to report that a seed belongs to another cluster after the seed has stopped
@@ -71,18 +70,10 @@ impl SeedWatch {
         }
     }
 
-    /// Polls the seeds until `shutdown` is signaled.
-    pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
+    pub async fn run(self) {
         while !self.addresses.is_empty() {
-            let round = async {
-                sleep(INTERVAL).await;
-                self.poll().await;
-            };
-            tokio::select! {
-                biased;
-                () = stopped(&mut shutdown) => return,
-                () = round => {}
-            }
+            sleep(INTERVAL).await;
+            self.poll().await;
         }
     }
 

@@ -11,10 +11,10 @@ use squorum_log::Log;
 use squorum_proto::cluster as proto;
 use squorum_store::{StateStore, StoreError, View};
 use squorum_types::GroupId;
-use tokio::sync::watch;
 use tokio::time::sleep;
 
-use crate::{LocalRow, MembershipWatch, stopped};
+use crate::tasks::warn_on_error;
+use crate::{LocalRow, MembershipWatch};
 
 const INTERVAL: Duration = Duration::from_millis(500);
 
@@ -29,8 +29,7 @@ pub struct StoredGroupsWriter {
 }
 
 impl StoredGroupsWriter {
-    /// Runs until `shutdown` is signaled.
-    pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
+    pub async fn run(self) {
         let mut written = Vec::new();
         loop {
             let mut groups = self.log.groups();
@@ -40,11 +39,7 @@ impl StoredGroupsWriter {
                 state.last.is_some() || state.vote.is_some() || state.tombstone.is_some()
             });
             let submitted = self.log.submitted();
-            tokio::select! {
-                biased;
-                () = stopped(&mut shutdown) => return,
-                () = sleep(INTERVAL) => {}
-            }
+            sleep(INTERVAL).await;
             let membership = self.membership.get();
             let is_initial =
                 |group: &GroupId| membership.placement.initial_groups().any(|it| it == *group);
@@ -54,10 +49,10 @@ impl StoredGroupsWriter {
             }
             let store = self.store.clone();
             let write = move || write_stored_groups(&store, &groups).map(|()| groups);
-            match self.apply_on.run(write).await {
-                Ok(groups) => written = groups,
-                // Store failures are detected elsewhere and shut down the node.
-                Err(error) => tracing::warn!(%error, "could not save the list of replicas"),
+            // Store failures are detected elsewhere and shut down the node.
+            let saved = self.apply_on.run(write).await;
+            if let Some(groups) = warn_on_error("could not save the list of replicas", saved) {
+                written = groups;
             }
         }
     }

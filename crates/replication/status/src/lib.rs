@@ -12,6 +12,7 @@ mod kind;
 #[cfg(test)]
 mod reference;
 mod scrub;
+mod task;
 
 pub use self::cluster::{
     ClusterHealth, ClusterStatus, GroupCondition, GroupStatus, MembershipStatus, NodeState,
@@ -20,3 +21,4 @@ pub use self::cluster::{
 pub use self::finding::Finding;
 pub use self::kind::{FindingKind, Severity};
 pub use self::scrub::ScrubStatus;
+pub use self::task::{TaskState, TaskStatus};

@@ -37,7 +37,7 @@ impl Clients {
             };
             Client::with_transport(Arc::new(Internal(client)), retry_for)
         };
-        let unaudited = Pipeline::new(Arc::clone(gateway.local_denials()), AuditLog::disabled());
+        let unaudited = Pipeline::new(Arc::clone(&running.node.denials), AuditLog::disabled());
         Clients {
             reader: client(Arc::new(unaudited), Duration::ZERO),
             writer: client(Arc::clone(&running.pipeline), WRITE_RETRY_TIME),

@@ -23,9 +23,9 @@ pub(crate) async fn delete_quarantined(
 ) {
     node.replaced(lost).await;
     let (gateway, path) = (node.gateway(), directory.path().display());
-    let (pass, mut tried) = (gateway.damage.request_pass(), Vec::new());
+    let (pass, mut tried) = (node.damage.request_pass(), Vec::new());
     while !gateway.has_every_body(pass) {
-        let stubs = gateway.damage.stubs();
+        let stubs = node.damage.stubs();
         if !stubs.is_empty() && stubs != tried {
             if let Err(error) = rescue_bodies(gateway, &directory, &stubs).await {
                 tracing::warn!(%error, "cannot read the quarantined data in {path}");

@@ -32,6 +32,7 @@ use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, text};
 use prometheus_client::registry::Registry;
 use squorum_admin_api::problems::ResourceProblem;
+use squorum_admin_api::status::TaskStatus;
 use squorum_aws::{ActionCounts, TopicCounters};
 use squorum_management::{Observation, PlacementObservation, QueueOverview};
 use squorum_pipeline::RejectionCounts;
@@ -66,6 +67,7 @@ pub struct Scrape {
     pub rejections: Option<RejectionCounts>,
     pub limits: Option<LimitMetrics>,
     pub problems: Vec<ResourceProblem>,
+    pub tasks: Vec<TaskStatus>,
 }
 
 /// Connection and request metrics of the SQS port.
@@ -144,6 +146,11 @@ impl Collector for Scrape {
             encryption::write(&mut encoder, &node.encryption)?;
             by_queue::write(&mut encoder, &node.queues)?;
             problems::write(&mut encoder, &self.problems)?;
+            encoder.counters(
+                "squorum_task_errors",
+                "Errors of a background task. Some are normal during an election",
+                (self.tasks.iter()).map(|task| ([("task", task.name.as_str())], task.errors)),
+            )?;
         }
         if let Some(requests) = &self.requests {
             requests::write(&mut encoder, requests)?;

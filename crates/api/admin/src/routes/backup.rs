@@ -17,7 +17,7 @@ use squorum_admin_api::backup::{
 };
 use squorum_admin_api::parse_node_id;
 use squorum_management::ManagedNode;
-use squorum_management::backup::{BackupError, Backups, ChunkPlace, Moment, SnapshotId};
+use squorum_management::backup::{BackupError, Backups, ChunkPlace, ClusterSnapshot, SnapshotId};
 use squorum_types::service::Authorized;
 use squorum_types::{GroupId, Timestamp};
 
@@ -57,10 +57,10 @@ pub(crate) async fn step(
                 if target.hides_secrets {
                     node.backups.check_stored_secrets()?;
                 }
-                let moment = node
+                let captured = node
                     .backups
-                    .capture_moment(Duration::from_millis(max_pause_ms));
-                Ok(json(&begun(moment.await?)))
+                    .capture_cluster(Duration::from_millis(max_pause_ms));
+                Ok(json(&begun(captured.await?)))
             }
             BackupStep::End {
                 snapshot,
@@ -69,7 +69,7 @@ pub(crate) async fn step(
                 let Some(snapshot) = parse_snapshot(&snapshot) else {
                     return Ok(rejection(StatusCode::BAD_REQUEST, "invalid snapshot ID"));
                 };
-                node.backups.release_moment(snapshot).await;
+                node.backups.release_cluster(snapshot).await;
                 if let Some(at_ms) = taken_at_ms {
                     node.backups.record_backup(Timestamp(at_ms)).await?;
                 }
@@ -81,18 +81,21 @@ pub(crate) async fn step(
     .await
 }
 
-fn begun(moment: Moment) -> BackupBegun {
-    let groups = moment.groups.iter().map(|(node, position)| CapturedGroup {
-        node: node.to_string(),
-        term: position.term,
-        index: position.index,
-        clock_ms: position.clock_ms,
-    });
+fn begun(captured: ClusterSnapshot) -> BackupBegun {
+    let groups = captured
+        .groups
+        .iter()
+        .map(|(node, position)| CapturedGroup {
+            node: node.to_string(),
+            term: position.term,
+            index: position.index,
+            clock_ms: position.clock_ms,
+        });
     BackupBegun {
-        snapshot: hex::encode(moment.snapshot.0),
-        taken_at_ms: moment.taken_at.0,
-        paused_ms: moment.paused.as_micros().div_ceil(1000) as u64,
-        messages: moment.messages,
+        snapshot: hex::encode(captured.snapshot.0),
+        taken_at_ms: captured.taken_at.0,
+        paused_ms: captured.paused.as_micros().div_ceil(1000) as u64,
+        messages: captured.messages,
         groups: groups.collect(),
     }
 }

@@ -32,8 +32,8 @@ impl Deliveries {
             jobs: jobs.map(|job| (job.1.id.clone(), job)).collect(),
             messages,
             uncounted,
-            initial_shard_count: node.gateway().cluster.shard_count,
-            now: node.gateway().groups.meta.wall(),
+            initial_shard_count: node.shard_count,
+            now: node.meta.wall(),
         }
     }
 

@@ -5,77 +5,17 @@ use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
-use squorum_admin_api::status::{Certificate, CertificatePurpose, StatusReport};
 use squorum_admin_api::{PartitionLocation, QueueLocation};
-use squorum_management::{PartitionPlacement, certificate_finding};
-use squorum_node::status_during_startup;
-use squorum_records::Records;
+use squorum_management::PartitionPlacement;
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueName, Region};
 
 use super::response::{json, rejection};
-use crate::quotas;
-use crate::staleness::awaits_election;
 use crate::state::AdminState;
 
 /// Returns the cluster status. The HTTP status is 200 even if the cluster is unhealthy.
 pub(crate) async fn status(State(state): State<AdminState>) -> Response {
-    let mut status = match state.running() {
-        Some(running) => {
-            let check = || running.node.observer.current_status();
-            state.settled(check, awaits_election).await
-        }
-        None => status_during_startup(state.startup_status()),
-    };
-    if let Some(finding) = (state.running()).and_then(|it| state.authentication.finding(&it)) {
-        status.add(finding);
-    }
-    let certificate = state.certificate.as_ref();
-    let expiry = certificate.and_then(|certificate| {
-        certificate_finding("for client connections", certificate.seconds_left())
-    });
-    expiry.into_iter().for_each(|finding| status.add(finding));
-    let declared = state.declared.borrow().findings.clone();
-    declared.into_iter().for_each(|finding| status.add(finding));
-    let now = state.running().map(|it| it.node.gateway().now());
-    let unconfirmed = now.and_then(|now| state.subscriptions.unconfirmed_finding(now));
-    unconfirmed
-        .into_iter()
-        .for_each(|finding| status.add(finding));
-    let quotas = state.running().map(|it| quotas::findings(&it));
-    (quotas.into_iter().flatten()).for_each(|finding| status.add(finding));
-    let last_backup_at = state
-        .running()
-        .and_then(|it| it.node.backups.last_backup_at());
-    json(&StatusReport {
-        cluster: status,
-        certificates: certificates(&state),
-        last_backup_at_ms: last_backup_at.map(|time| time.0),
-    })
-}
-
-fn certificates(state: &AdminState) -> Vec<Certificate> {
-    let running = state.running();
-    let peer_tls = running
-        .as_ref()
-        .and_then(|it| it.node.administration.peer_tls());
-    let expiries = [
-        (
-            CertificatePurpose::Clients,
-            state.certificate.as_ref().map(|it| it.expires_at()),
-        ),
-        (
-            CertificatePurpose::Cluster,
-            peer_tls.map(|it| it.identity().expires_at()),
-        ),
-    ];
-    let certificates = expiries.into_iter().filter_map(|(purpose, expires_at)| {
-        Some(Certificate {
-            purpose,
-            expires_at_ms: expires_at?.unix_timestamp().saturating_mul(1000),
-        })
-    });
-    certificates.collect()
+    json(&state.status().await)
 }
 
 /// The query parameters that identify a queue.

@@ -9,22 +9,21 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use squorum_cluster::{Introducer, stopped};
+use squorum_cluster::Introducer;
 use squorum_consensus::RaftTransport;
 use squorum_log::{Log, Space};
 use squorum_meta::ClusterMembership;
 use squorum_node::disk_budget::{Budget, state_bytes_max};
-use squorum_node::operations::{Gateway, WeakGateway};
 use squorum_proto::cluster::SpaceReport;
 use squorum_store::{DiskNeeds, StateStore, Store};
 use squorum_types::{GroupId, NodeId};
-use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 
 use self::ballast_plan::{Disk, Step};
 use self::standby_plan::{OwnDisk, Peer, Quorum, Situation, should_stand_by};
 use crate::ballast::{Ballast, allocated_bytes};
+use crate::node::{Node, StartedNode};
 
 const INTERVAL: Duration = Duration::from_millis(250);
 /// Delay before retrying after the ballast could not be grown, for example on a file system without
@@ -39,7 +38,7 @@ pub(crate) struct DiskManager {
     pub(crate) store: StateStore,
     pub(crate) transport: Arc<RaftTransport>,
     pub(crate) introducer: Introducer,
-    pub(crate) gateway: WeakGateway,
+    pub(crate) started: StartedNode,
 }
 
 #[derive(Default)]
@@ -52,21 +51,15 @@ struct History {
 }
 
 impl DiskManager {
-    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        let keep = async {
-            let mut history = History::default();
-            loop {
-                if let Some(space) = self.log.space() {
-                    let needs = self.store.disk_needs();
-                    self.update_standby(space, needs).await;
-                    self.update_ballast(space, needs, &mut history).await;
-                }
-                sleep(INTERVAL).await;
+    pub(crate) async fn run(self) {
+        let mut history = History::default();
+        loop {
+            if let Some(space) = self.log.space() {
+                let needs = self.store.disk_needs();
+                self.update_standby(space, needs).await;
+                self.update_ballast(space, needs, &mut history).await;
             }
-        };
-        tokio::select! {
-            () = keep => {}
-            () = stopped(&mut shutdown) => {}
+            sleep(INTERVAL).await;
         }
     }
 
@@ -86,7 +79,7 @@ impl DiskManager {
         };
         // A restore relies on the space that was usable when it began.
         let may_grow = (history.grow_failed_at).is_none_or(|at| at.elapsed() >= GROW_PAUSE)
-            && !(self.gateway.get()).is_some_and(|it| it.groups.meta.fence.is_closed());
+            && !(self.started.get()).is_some_and(|it| it.meta.fence.is_closed());
         match ballast_plan::next_step(&disk) {
             Step::Release(bytes) => {
                 let released = spawn_blocking(move || ballast.release(bytes)).await;
@@ -115,7 +108,7 @@ impl DiskManager {
 
     async fn update_standby(&self, space: Space, needs: DiskNeeds) {
         let budget = Budget::new(space, needs);
-        let Some(gateway) = self.gateway.get() else {
+        let Some(node) = self.started.get() else {
             // We are still starting up and cannot tell yet whether this node is needed for a
             // quorum. If the disk is full, pause replication so that catching up does not use the
             // remaining space.
@@ -127,10 +120,10 @@ impl DiskManager {
             reserve_bytes: budget.reserve_bytes,
             state_bytes: self.store.stored_bytes(),
         };
-        gateway.disks.measure_shards();
-        let was_standby = gateway.disks.standby.is_on();
+        node.disks.measure_shards();
+        let was_standby = node.disks.standby.is_on();
         let situation = match was_standby || own.is_low_on_space() {
-            true => Some(self.situation(&gateway, own).await),
+            true => Some(self.situation(&node, own).await),
             false => None,
         };
         let is_standby = situation.as_ref().is_some_and(should_stand_by);
@@ -147,7 +140,7 @@ impl DiskManager {
             _ => {}
         }
         self.transport.pause_shards(is_standby);
-        gateway.disks.standby.set(SpaceReport {
+        node.disks.standby.set(SpaceReport {
             is_standby,
             is_at_risk: is_starved_by_other_files || self.log.health().out_of_space_for.is_some(),
             state_bytes: own.state_bytes,
@@ -157,14 +150,14 @@ impl DiskManager {
         });
     }
 
-    async fn situation(&self, gateway: &Gateway, own: OwnDisk) -> Situation {
+    async fn situation(&self, node: &Node, own: OwnDisk) -> Situation {
         let directory = self.data_directory.clone();
         let own_bytes = spawn_blocking(move || allocated_bytes(&directory)).await;
         let used_bytes = own.space.total_bytes.saturating_sub(own.space.free_bytes);
-        let (view, members) = (&gateway.cluster.view, gateway.cluster.membership.get());
-        let others = members.active().filter(|node| *node != view.node());
-        let alive = others.filter(|node| view.is_alive(*node));
-        let reports: Vec<_> = alive.filter_map(|node| view.report(node)).collect();
+        let (view, members) = (&node.view, node.membership.get());
+        let others = members.active().filter(|member| *member != view.node());
+        let alive = others.filter(|member| view.is_alive(*member));
+        let reports: Vec<_> = alive.filter_map(|member| view.report(member)).collect();
         let peers = BTreeMap::from_iter(reports.iter().filter_map(|report| {
             // A node that cannot measure its disk space never rejects sends, so we treat its usable
             // space as unlimited.
@@ -187,13 +180,10 @@ impl DiskManager {
                 majority: voters.len() / 2 + 1,
             });
         Situation {
-            is_standby: gateway.disks.standby.is_on(),
+            is_standby: node.disks.standby.is_on(),
             own,
             other_files_bytes: used_bytes.saturating_sub(own_bytes.unwrap_or(u64::MAX)),
-            current_state_bytes: gateway
-                .disks
-                .state_after_catch_up()
-                .unwrap_or(own.state_bytes),
+            current_state_bytes: node.disks.state_after_catch_up().unwrap_or(own.state_bytes),
             quorums: quorums.collect(),
         }
     }

@@ -36,7 +36,7 @@ impl MembershipWorker {
     async fn confirmed_step(&self, group: &RaftGroup) -> Option<Step> {
         let term = group.leadership().term;
         self.next_group_step(group)?;
-        self.meta.confirm().await.ok()?;
+        self.node.meta.confirm().await.ok()?;
         let step = self.next_group_step(group);
         step.filter(|_| group.leadership().term == term)
     }
@@ -45,7 +45,7 @@ impl MembershipWorker {
         if !group.can_serve_locally() {
             return None;
         }
-        let (membership, observed) = (self.members.membership.get(), observed(group));
+        let (membership, observed) = (self.node.membership.get(), observed(group));
         let ready = self.ready(observed.matched_indexes.keys().copied());
         plan::group_step(&membership, group.id(), &observed, &ready)
     }
@@ -78,7 +78,11 @@ impl MembershipWorker {
                     version,
                     index,
                 };
-                let proposed = self.meta.propose(&Command::ChangePlacement(settle)).await;
+                let proposed = self
+                    .node
+                    .meta
+                    .propose(&Command::ChangePlacement(settle))
+                    .await;
                 proposed.map(drop).map_err(|error| error.to_string())
             }
         }

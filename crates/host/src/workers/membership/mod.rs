@@ -15,45 +15,36 @@ mod groups;
 mod steps;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::{join, join_all};
-use squorum_cluster::{ClusterPeers, stopped};
-use squorum_node::proposals::MetaHandle;
-use squorum_node::shards::Shards;
 use squorum_types::NodeId;
-use tokio::sync::watch;
+use tokio::time::timeout;
+
+use crate::node::Node;
 
 const INTERVAL: Duration = Duration::from_millis(250);
 
-pub(crate) struct MembershipWorker {
-    pub(crate) meta: MetaHandle,
-    pub(crate) shards: Shards,
-    pub(crate) members: ClusterPeers,
+/// If a change is interrupted partway through, the next leader finishes it.
+pub(super) async fn run(node: Arc<Node>) {
+    let mut membership = node.membership.clone();
+    let worker = MembershipWorker { node };
+    loop {
+        join(worker.change_groups(), worker.advance_members()).await;
+        let _ = timeout(INTERVAL, membership.changed()).await;
+    }
+}
+
+struct MembershipWorker {
+    node: Arc<Node>,
 }
 
 impl MembershipWorker {
-    /// Runs until shutdown. If a change is interrupted partway through, the next leader finishes
-    /// it.
-    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        let mut membership = self.members.membership.clone();
-        loop {
-            tokio::select! {
-                _ = join(self.change_groups(), self.advance_members()) => {}
-                () = stopped(&mut shutdown) => return,
-            }
-            tokio::select! {
-                () = tokio::time::sleep(INTERVAL) => {}
-                () = membership.changed() => {}
-                () = stopped(&mut shutdown) => return,
-            }
-        }
-    }
-
     async fn change_groups(&self) {
-        let replicas = self.shards.replicas();
+        let replicas = self.node.shards.replicas();
         let shards = replicas.iter().map(|it| self.change_group(&it.group));
-        join(self.change_group(&self.meta.group), join_all(shards)).await;
+        join(self.change_group(&self.node.meta.group), join_all(shards)).await;
     }
 
     /// Returns this node and those of `others` that are running and have finished starting. A node
@@ -61,13 +52,14 @@ impl MembershipWorker {
     /// votes and acknowledgements after a crash.
     fn ready(&self, others: impl Iterator<Item = NodeId>) -> BTreeSet<NodeId> {
         let own = self
+            .node
             .members
             .introducer
             .has_started()
-            .then_some(self.members.view.node());
+            .then_some(self.node.view.node());
         let others = others.filter(|node| {
-            let report = self.members.view.report(*node);
-            self.members.view.is_alive(*node) && report.is_some_and(|report| report.has_started)
+            let report = self.node.view.report(*node);
+            self.node.view.is_alive(*node) && report.is_some_and(|report| report.has_started)
         });
         others.chain(own).collect()
     }

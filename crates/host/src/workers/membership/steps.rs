@@ -10,14 +10,19 @@ use super::MembershipWorker;
 
 impl MembershipWorker {
     pub(super) async fn advance_members(&self) {
-        if !self.meta.group.can_serve_locally() {
+        if !self.node.meta.group.can_serve_locally() {
             return;
         }
-        let membership = self.members.membership.get();
+        let membership = self.node.membership.get();
         // The commands check the version, because a permit may be renewed or a drain canceled meanwhile.
         if let Some(node) = self.ended_permit(&membership) {
             let end = Command::SetStopPermit(node, None);
-            if let Ok(Outcome::Done) = self.meta.propose_guarded(&end, membership.version).await {
+            if let Ok(Outcome::Done) = self
+                .node
+                .meta
+                .propose_guarded(&end, membership.version)
+                .await
+            {
                 tracing::info!(%node, "the stop permit of a member has ended");
             }
             return;
@@ -29,6 +34,7 @@ impl MembershipWorker {
             return;
         };
         if let Err(error) = self
+            .node
             .meta
             .propose_guarded(&command, membership.version)
             .await
@@ -42,10 +48,10 @@ impl MembershipWorker {
     fn ended_permit(&self, membership: &ClusterMembership) -> Option<NodeId> {
         membership.members.iter().find_map(|member| {
             let permit = member.stop_permit?;
-            let has_restarted = self.members.boot_count(member.node) > Some(permit.boot_count);
+            let has_restarted = self.node.members.boot_count(member.node) > Some(permit.boot_count);
             let is_departing = member.state == MemberState::Leaving
                 || membership.replacement_of(member.node).is_some();
-            (has_restarted || is_departing || self.meta.wall() >= permit.expires_at)
+            (has_restarted || is_departing || self.node.meta.wall() >= permit.expires_at)
                 .then_some(member.node)
         })
     }
@@ -55,10 +61,10 @@ impl MembershipWorker {
         if states.all(|state| state == MemberState::Active) {
             return None;
         }
-        let view = &self.members.view;
+        let view = &self.node.view;
         let nodes = membership.members.iter().map(|member| member.node);
         let responding = nodes.filter(|it| view.is_alive(*it) && view.report(*it).is_some());
-        let meta = super::groups::observed(&self.meta.group);
+        let meta = super::groups::observed(&self.node.meta.group);
         let ready = self.ready(meta.matched_indexes.keys().copied());
         let advance = plan::next_step(membership, &meta, &responding.collect(), &ready)?;
         let node = advance.node;
@@ -75,7 +81,7 @@ impl MembershipWorker {
     /// Checks whether a member that lost its data is trying to rejoin from its old address, and
     /// returns a command to readmit it if so. This does not require an operator's approval.
     fn readmission(&self, membership: &ClusterMembership) -> Option<Command> {
-        let waiting = self.members.introducer.joining_nodes().waiting();
+        let waiting = self.node.members.introducer.joining_nodes().waiting();
         let returned = |joining_node: &JoiningNode| {
             let old = membership.member(joining_node.replaces?)?;
             let has_same_address = old.address == joining_node.address
@@ -83,8 +89,8 @@ impl MembershipWorker {
             let is_new = membership.member(joining_node.node).is_none()
                 && !membership.is_removed(joining_node.node)
                 && membership.replacement_of(old.node).is_none();
-            let supports_level = joining_node.feature_level >= self.meta.level();
-            let is_gone = !self.members.view.is_alive(old.node);
+            let supports_level = joining_node.feature_level >= self.node.meta.level();
+            let is_gone = !self.node.view.is_alive(old.node);
             (has_same_address && is_new && supports_level && is_gone).then(|| {
                 let (node, lost) = (joining_node.node, old.node);
                 tracing::info!(%node, replaces = %lost, "readmitting a member that lost its data");
@@ -92,7 +98,7 @@ impl MembershipWorker {
                     node,
                     address: joining_node.address.clone(),
                     replaces: Some(lost),
-                    feature_level: self.meta.admitted_level(joining_node.feature_level),
+                    feature_level: self.node.meta.admitted_level(joining_node.feature_level),
                 })
             })
         };
@@ -101,15 +107,15 @@ impl MembershipWorker {
 
     /// If any member has changed its name, returns a command that stores the new names.
     fn new_names(&self, membership: &ClusterMembership) -> Option<Command> {
-        let reported = |node| match node == self.members.view.node() {
-            true => Some(self.members.reporter.name.clone()),
-            false => Some(self.members.view.report(node)?.name.clone()),
+        let reported = |node| match node == self.node.view.node() {
+            true => Some(self.node.members.reporter.name.clone()),
+            false => Some(self.node.view.report(node)?.name.clone()),
         };
         NameMembers::for_changes(membership, reported).map(Command::NameMembers)
     }
 
     /// Returns the address that a member last reported through gossip.
     fn reported_address(&self, node: NodeId) -> Option<String> {
-        self.members.view.report(node)?.address.clone()
+        self.node.view.report(node)?.address.clone()
     }
 }

@@ -4,26 +4,24 @@
 //! This only records where each group should be. The leader of the group carries out the move.
 
 mod observe;
-mod sampler;
-mod widener;
+pub(super) mod sampler;
+pub(super) mod widener;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use squorum_cluster::{ClusterPeers, stopped};
+use squorum_cluster::tasks::record_error;
 use squorum_meta::command::PlacementChange;
 use squorum_meta::plan::{self, MoveReason, Observations, RebalancePlan};
 use squorum_meta::{Command, Outcome};
-use squorum_node::options::RebalanceOptions;
 use squorum_node::proposals::MetaHandle;
 use squorum_types::NodeId;
-use tokio::sync::watch;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::node::Node;
 
 pub use self::observe::{changed_zones, observe};
-pub(crate) use self::sampler::LoadSampler;
-pub(crate) use self::widener::Widener;
 
 /// Time between plans while the membership does not change.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -32,85 +30,68 @@ const PAUSE: Duration = Duration::from_millis(50);
 /// Time for which this node must have watched a silent member before it acts on the silence.
 const CONFIRMATION: Duration = Duration::from_secs(2);
 
-pub(crate) struct Rebalancer {
-    pub(crate) meta: MetaHandle,
-    pub(crate) members: ClusterPeers,
-    pub(crate) options: RebalanceOptions,
+pub(super) async fn run(node: Arc<Node>) {
+    let (mut membership, mut down_since) = (node.membership.clone(), BTreeMap::new());
+    loop {
+        if node.meta.group.can_serve_locally() {
+            round(&node, &mut down_since).await;
+        } else {
+            down_since.clear();
+        }
+        if timeout(INTERVAL, membership.changed()).await.is_ok() {
+            sleep(PAUSE).await;
+        }
+    }
 }
 
-impl Rebalancer {
-    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        tokio::select! {
-            () = self.rebalance() => {}
-            () = stopped(&mut shutdown) => {}
-        }
+async fn round(node: &Node, down_since: &mut BTreeMap<NodeId, Instant>) {
+    let (mut membership, members) = (node.members.membership.get(), node.members.observed());
+    if let Some(zones) = changed_zones(&membership, &members) {
+        propose(&node.meta, zones).await;
+        return;
     }
-
-    async fn rebalance(&self) {
-        let mut membership = self.members.membership.clone();
-        let mut down_since = BTreeMap::new();
-        loop {
-            match self.meta.group.can_serve_locally() {
-                true => self.round(&mut down_since).await,
-                false => down_since.clear(),
-            }
-            tokio::select! {
-                () = sleep(INTERVAL) => {}
-                () = membership.changed() => sleep(PAUSE).await,
-            }
-        }
+    let mut observed = observe(&node.members, &members, node.rebalance);
+    observed.meta_leader = Some(node.members.node_id());
+    confirm_silence(&mut observed, down_since);
+    // A move could put both ends of a cut link into one group, or make a slow node necessary for
+    // its majority. Only repairs and drains are worth that risk.
+    let mut fitnesses = members.iter().filter_map(|member| member.fitness());
+    if fitnesses.any(|it| !it.cut_members.is_empty() || it.needs_repair(node.members.view.limits()))
+    {
+        Arc::make_mut(&mut membership).placement.is_paused = true;
     }
-
-    async fn round(&self, down_since: &mut BTreeMap<NodeId, Instant>) {
-        let (mut membership, members) = (self.members.membership.get(), self.members.observed());
-        if let Some(zones) = changed_zones(&membership, &members) {
-            propose(&self.meta, zones).await;
+    let plan = plan::rebalance(&membership, &observed);
+    let changes = plan.changes();
+    if changes.is_empty() {
+        return;
+    }
+    for change in changes {
+        if !propose(&node.meta, change).await {
             return;
         }
-        let mut observed = observe(&self.members, &members, self.options);
-        observed.meta_leader = Some(self.members.node_id());
-        confirm_silence(&mut observed, down_since);
-        // A move could put both ends of a cut link into one group, or make a slow node necessary for
-        // its majority. Only repairs and drains are worth that risk.
-        let mut fitnesses = members.iter().filter_map(|member| member.fitness());
-        if fitnesses
-            .any(|it| !it.cut_members.is_empty() || it.needs_repair(self.members.view.limits()))
-        {
-            Arc::make_mut(&mut membership).placement.is_paused = true;
-        }
-        let plan = plan::rebalance(&membership, &observed);
-        let changes = plan.changes();
-        if changes.is_empty() {
-            return;
-        }
-        for change in changes {
-            if !propose(&self.meta, change).await {
-                return;
-            }
-        }
-        self.log(&plan);
     }
+    log(node, &plan);
+}
 
-    fn log(&self, plan: &RebalancePlan) {
-        let names = self.members.names();
-        let list = |nodes: &mut dyn Iterator<Item = &NodeId>| {
-            Vec::from_iter(nodes.map(|node| names.label(*node))).join(",")
-        };
-        for planned in &plan.moves {
-            let (group, target) = (planned.change.group, &planned.change.target);
-            if planned.reason == MoveReason::Leader {
-                let leader = list(&mut planned.change.leader.iter());
-                tracing::debug!(%group, %leader, "changed the preferred leader");
-                continue;
-            }
-            let from = list(&mut planned.previous.difference(target));
-            let to = list(&mut target.difference(&planned.previous));
-            let reason = planned.reason.name();
-            tracing::info!(%group, %from, %to, reason, "moving replicas");
+fn log(node: &Node, plan: &RebalancePlan) {
+    let names = node.members.names();
+    let list = |nodes: &mut dyn Iterator<Item = &NodeId>| {
+        Vec::from_iter(nodes.map(|id| names.label(*id))).join(",")
+    };
+    for planned in &plan.moves {
+        let (group, target) = (planned.change.group, &planned.change.target);
+        if planned.reason == MoveReason::Leader {
+            let leader = list(&mut planned.change.leader.iter());
+            tracing::debug!(%group, %leader, "changed the preferred leader");
+            continue;
         }
-        if !plan.new_shards.is_empty() {
-            tracing::info!(count = plan.new_shards.len(), "adding shards");
-        }
+        let from = list(&mut planned.previous.difference(target));
+        let to = list(&mut target.difference(&planned.previous));
+        let reason = planned.reason.name();
+        tracing::info!(%group, %from, %to, reason, "moving replicas");
+    }
+    if !plan.new_shards.is_empty() {
+        tracing::info!(count = plan.new_shards.len(), "adding shards");
     }
 }
 
@@ -119,7 +100,10 @@ async fn propose(meta: &MetaHandle, change: PlacementChange) -> bool {
     match meta.propose(&Command::ChangePlacement(change)).await {
         Ok(Outcome::Done) => return true,
         Ok(outcome) => tracing::debug!(?outcome, "a placement change was rejected"),
-        Err(error) => tracing::info!(%error, "could not change the placement; will retry"),
+        Err(error) => {
+            tracing::info!(%error, "could not change the placement; will retry");
+            record_error(&"could not change the placement", &error);
+        }
     }
     false
 }

@@ -1,16 +1,17 @@
 //! Summarizes the backlog and load of this node's replicas for its gossip report.
 
 use std::cmp::Reverse;
+use std::sync::Arc;
 use std::time::Duration;
 
-use squorum_cluster::stopped;
 use squorum_node::replicas::LoadSample;
-use squorum_node::shards::{Replica, Shards};
+use squorum_node::shards::Replica;
 use squorum_proto::cluster::{PartitionLoad, ShardLoad};
 use squorum_queue::messages_range;
-use squorum_store::{StateStore, Store};
-use tokio::sync::watch;
+use squorum_store::Store;
 use tokio::time::{Instant, sleep};
+
+use crate::node::Node;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 /// The backlog is measured in every so many samples, because that visits every partition.
@@ -25,59 +26,44 @@ const MEASURED_MAX: usize = 256;
 const MESSAGE_BYTES_MIN: u64 = 256;
 const MESSAGE_BYTES_MAX: u64 = 1 << 20;
 
-pub(crate) struct LoadSampler {
-    pub(crate) store: StateStore,
-    pub(crate) shards: Shards,
+pub(in crate::workers) async fn run(node: Arc<Node>) {
+    let mut sampled_at = Instant::now();
+    for round in 0..=u64::MAX {
+        let elapsed = std::mem::replace(&mut sampled_at, Instant::now()).elapsed();
+        for replica in node.shards.replicas() {
+            let known = replica
+                .load
+                .report()
+                .filter(|_| round % SAMPLES_PER_BACKLOG != 0);
+            let report = ShardLoad {
+                shard: replica.id.0.into(),
+                backlog_bytes: known
+                    .map_or_else(|| backlog_bytes(&node, &replica), |it| it.backlog_bytes),
+                ..summarize(&replica, replica.load.take_sample(), elapsed)
+            };
+            replica.load.set_report(report);
+        }
+        sleep(INTERVAL).await;
+    }
 }
 
-impl LoadSampler {
-    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        tokio::select! {
-            () = self.sample() => {}
-            () = stopped(&mut shutdown) => {}
+fn backlog_bytes(node: &Node, replica: &Replica) -> u64 {
+    let (mut ranges, mut counts) = (Vec::new(), Vec::new());
+    for partition in replica.readiness.largest(MEASURED_MAX) {
+        // The disk space of other partitions consists mostly of deleted messages, which are no
+        // reason to move a replica.
+        if replica.has_backlog(partition) {
+            ranges.push(messages_range(replica.id, partition));
+            counts.push(replica.readiness.status(partition).messages());
         }
     }
-
-    async fn sample(&self) {
-        let mut sampled_at = Instant::now();
-        for round in 0..=u64::MAX {
-            let elapsed = std::mem::replace(&mut sampled_at, Instant::now()).elapsed();
-            for replica in self.shards.replicas() {
-                let known = replica
-                    .load
-                    .report()
-                    .filter(|_| round % SAMPLES_PER_BACKLOG != 0);
-                let report = ShardLoad {
-                    shard: replica.id.0.into(),
-                    backlog_bytes: known
-                        .map_or_else(|| self.backlog_bytes(&replica), |it| it.backlog_bytes),
-                    ..summarize(&replica, replica.load.take_sample(), elapsed)
-                };
-                replica.load.set_report(report);
-            }
-            sleep(INTERVAL).await;
-        }
+    if ranges.is_empty() {
+        return 0;
     }
-
-    fn backlog_bytes(&self, replica: &Replica) -> u64 {
-        let (mut ranges, mut counts) = (Vec::new(), Vec::new());
-        for partition in replica.readiness.largest(MEASURED_MAX) {
-            // The disk space of other partitions consists mostly of deleted messages, which are no
-            // reason to move a replica.
-            if replica.has_backlog(partition) {
-                ranges.push(messages_range(replica.id, partition));
-                counts.push(replica.readiness.status(partition).messages());
-            }
-        }
-        if ranges.is_empty() {
-            return 0;
-        }
-        let sizes = self.store.disk_bytes(&ranges).into_iter().zip(counts);
-        let sizes = sizes.map(|(bytes, count)| {
-            bytes.clamp(count * MESSAGE_BYTES_MIN, count * MESSAGE_BYTES_MAX)
-        });
-        sizes.sum()
-    }
+    let sizes = node.store.disk_bytes(&ranges).into_iter().zip(counts);
+    let sizes = sizes
+        .map(|(bytes, count)| bytes.clamp(count * MESSAGE_BYTES_MIN, count * MESSAGE_BYTES_MAX));
+    sizes.sum()
 }
 
 fn summarize(replica: &Replica, sample: LoadSample, elapsed: Duration) -> ShardLoad {

@@ -63,7 +63,7 @@ impl Administration {
             Ok((other, _)) => Err(unexpected(&other).into()),
             // A node that is cut off knows nothing about the needs of another one.
             Err(AdministrationError::Service(_))
-                if self.node.members.view.is_cut_off() && node == self.node.members.node_id() =>
+                if self.node.view.is_cut_off() && node == self.node.members.node_id() =>
             {
                 Ok(StopDecision {
                     answer: self.answer_while_cut_off().await,
@@ -100,7 +100,7 @@ impl Administration {
     /// Earlier reports are useless here. A member's permit ends when it restarts, and its last report
     /// from before the restart shows it as current.
     async fn answer_stop(&self, membership: &ClusterMembership, node: NodeId) -> StopAnswer {
-        let (members, limits) = (&self.node.members, self.gateway.time_limits());
+        let (members, limits) = (&self.node.members, self.node.gateway().time_limits());
         let groups = membership.placement.iter();
         let own = groups.filter(|(_, placed)| placed.holders.contains(&node));
         let holders = BTreeSet::from_iter(own.flat_map(|(_, it)| it.holders.iter().copied()));
@@ -132,13 +132,13 @@ impl Administration {
 
     /// A node that reaches no majority can get no permit, but its shards may still depend on it.
     async fn answer_while_cut_off(&self) -> StopAnswer {
-        let membership = self.node.members.membership.get();
+        let membership = self.node.membership.get();
         let nodes = membership.members.iter().map(|it| it.node).collect();
         let evidence = Evidence {
             membership: &membership,
             reports: &self.node.members.new_reports(&nodes).await,
             frontier: &Frontier::default(),
-            limits: self.gateway.time_limits(),
+            limits: self.node.gateway().time_limits(),
             expects_fitness: false,
         };
         evidence.decide_while_cut_off()
@@ -152,7 +152,7 @@ impl Administration {
         let boot_count = members.boot_count(node).filter(|_| !is_cut);
         StopPermit {
             boot_count: boot_count.unwrap_or(u64::MAX),
-            expires_at: self.gateway.groups.meta.wall().plus_ms(PERMIT_MS),
+            expires_at: self.node.meta.wall().plus_ms(PERMIT_MS),
         }
     }
 }

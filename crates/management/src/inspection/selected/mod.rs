@@ -20,7 +20,7 @@ use tokio::time::Instant;
 
 pub use self::sources::DeadLetterSource;
 use squorum_node::error::internal;
-use squorum_node::requests::{RequestOptions, unexpected};
+use squorum_node::requests::unexpected;
 use squorum_node::routing;
 
 /// Delay before proposing the messages that a shard has postponed.
@@ -47,15 +47,6 @@ pub struct Selection {
 pub type SelectionResults = BTreeMap<MessageAddress, Result<ActionResult, ServiceError>>;
 
 impl Inspector {
-    /// Checks that a redrive would not add messages to another account that has reached its
-    /// storage quota. A redrive within an account does not change the account's usage.
-    pub fn has_quota_for_redrive(&self, source: &QueueInfo, destination: &QueueInfo) -> bool {
-        !self
-            .gateway
-            .quotas
-            .blocks_move(&source.account, &destination.account)
-    }
-
     /// Performs an action on at most [`SELECTED_MESSAGES_MAX`](squorum_queue::SELECTED_MESSAGES_MAX)
     /// messages. Addresses in partitions that the queue does not have get no result.
     pub async fn act_on_messages(
@@ -80,7 +71,10 @@ impl Inspector {
         let mut pending: Vec<_> = addresses
             .filter(|it| it.partition == partition.index)
             .collect();
-        let (mut results, deadline) = (SelectionResults::new(), self.gateway.request_deadline());
+        let (mut results, deadline) = (
+            SelectionResults::new(),
+            self.node.gateway().request_deadline(),
+        );
         while !pending.is_empty() {
             match self
                 .propose_action(queue, partition, selection, &pending)
@@ -98,7 +92,10 @@ impl Inspector {
         // An operator who looks at the destination next should find the messages there.
         let has_effect = results.values().any(|it| *it == Ok(ActionResult::Done));
         if has_effect && selection.action == MessageAction::Redrive {
-            self.gateway.await_dead_letters(queue, partition).await;
+            self.node
+                .gateway()
+                .await_dead_letters(queue, partition)
+                .await;
         }
         results
     }
@@ -114,8 +111,7 @@ impl Inspector {
             let destination = selection.messages.get(address).and_then(Option::as_ref);
             SelectedMessage {
                 seq: address.seq,
-                target: destination
-                    .map(|it| routing::transfer_target(it, self.gateway.cluster.shard_count)),
+                target: destination.map(|it| routing::transfer_target(it, self.node.shard_count)),
             }
         };
         let build = |queue: &QueueInfo| {
@@ -127,9 +123,7 @@ impl Inspector {
                 include_in_flight: selection.include_in_flight,
             })
         };
-        let executed = self
-            .gateway
-            .execute(queue, partition, RequestOptions::default(), build);
+        let executed = self.node.gateway().execute(queue, partition, build);
         match executed.await?.0.kind {
             Kind::ActionResults(round) if round.results.len() == addresses.len() => {
                 Ok(round.results().collect())

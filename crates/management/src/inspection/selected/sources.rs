@@ -89,7 +89,7 @@ impl Inspector {
         if seqs.is_empty() {
             return Ok(MessageSources::default());
         }
-        let deadline = self.gateway.request_deadline();
+        let deadline = self.node.gateway().request_deadline();
         let local = || self.read_sources_locally(partition, seqs.clone(), deadline);
         let remote = async |leader| {
             let request = ReadSourcesRequest {
@@ -97,15 +97,12 @@ impl Inspector {
                 seqs: seqs.clone(),
                 with_ids: true,
             };
-            let sources = self
-                .gateway
-                .cluster
-                .leaders
-                .read_sources(leader, request, deadline);
+            let sources = self.node.leaders.read_sources(leader, request, deadline);
             sources.await.map(Some)
         };
         let sources = self
-            .gateway
+            .node
+            .gateway()
             .query_leader(partition, deadline, local, remote);
         sources.await?.ok_or(unavailable(TOO_MANY_PEEKS))
     }
@@ -134,7 +131,8 @@ impl Inspector {
             }
             Ok(MessageSources { messages })
         };
-        self.gateway
+        self.node
+            .gateway()
             .inspect_as_leader(partition, deadline, read)
             .await
     }

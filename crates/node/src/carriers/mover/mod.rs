@@ -18,18 +18,14 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
-use squorum_cluster::stopped;
+use squorum_cluster::tasks::{debug_on_error, warn_on_error};
 use squorum_types::QueueId;
 use squorum_types::service::{MoveTask, QueueInfo, ServiceError};
-use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
 use self::state::TaskState;
 use self::step::TaskStep;
-use crate::operations::WeakGateway;
-use crate::proposals::MetaHandle;
-use crate::quotas::AccountQuotas;
-use crate::shards::Shards;
+use crate::operations::Gateway;
 
 /// Maximum number of tasks that run concurrently. Accounts share them equally, and additional tasks
 /// wait until others finish or stall.
@@ -40,37 +36,19 @@ const CANDIDATES_MAX: usize = 4_096;
 const STEP: Duration = Duration::from_millis(100);
 /// Interval between checks for new tasks in the absence of a notification.
 const ROUND_INTERVAL: Duration = Duration::from_secs(10);
+const UNREADABLE: &str = "could not read the message move tasks";
 
 pub struct Mover {
-    meta: MetaHandle,
-    shards: Shards,
-    quotas: Arc<AccountQuotas>,
-    gateway: WeakGateway,
+    pub gateway: Arc<Gateway>,
 }
 
 impl Mover {
-    pub fn new(
-        meta: MetaHandle,
-        shards: Shards,
-        quotas: Arc<AccountQuotas>,
-        gateway: WeakGateway,
-    ) -> Mover {
-        Mover {
-            meta,
-            shards,
-            quotas,
-            gateway,
-        }
-    }
-
     #[inline(never)]
-    pub fn run(self, mut shutdown: watch::Receiver<bool>) -> BoxFuture<'static, ()> {
+    pub fn run(self) -> BoxFuture<'static, ()> {
         Box::pin(async move {
             loop {
-                tokio::select! {
-                    () = self.lead() => self.retain_stalls(&BTreeSet::new()),
-                    () = stopped(&mut shutdown) => return,
-                }
+                self.lead().await;
+                self.retain_stalls(&BTreeSet::new());
             }
         })
     }
@@ -78,7 +56,7 @@ impl Mover {
     /// Waits until this node is the leader, and runs the tasks until it no longer is. A slow step
     /// delays only its own task.
     async fn lead(&self) {
-        let mut leadership = self.meta.group.watch_leadership();
+        let mut leadership = self.gateway.node.meta.group.watch_leadership();
         let leads = leadership.wait_for(|leadership| leadership.ready_to_serve);
         if leads.await.is_err() {
             return std::future::pending().await;
@@ -87,15 +65,12 @@ impl Mover {
         let (mut busy, mut steps) = (BTreeSet::new(), FuturesUnordered::new());
         while leadership.borrow().ready_to_serve {
             let next = Instant::now() + STEP;
-            let mut queues = self.active_queues().unwrap_or_else(|error| {
-                tracing::warn!(%error, "could not read the message move tasks");
-                Vec::new()
-            });
+            let mut queues = warn_on_error(UNREADABLE, self.active_queues()).unwrap_or_default();
             let active = BTreeSet::from_iter(queues.iter().map(|info| info.id));
             states.retain(|queue, _| active.contains(queue));
             self.retain_stalls(&active);
             if queues.is_empty() && steps.is_empty() {
-                let _ = timeout(ROUND_INTERVAL, self.meta.moves_changed()).await;
+                let _ = timeout(ROUND_INTERVAL, self.gateway.node.meta.moves_changed()).await;
                 continue;
             }
             queues.retain(|info| !busy.contains(&info.id));
@@ -124,18 +99,17 @@ impl Mover {
             return (info.id, None);
         };
         let state = state.filter(|state| state.task == task.number);
-        let mut state = state.unwrap_or_else(|| TaskState::new(&task, self.meta.wall()));
+        let mut state =
+            state.unwrap_or_else(|| TaskState::new(&task, self.gateway.node.meta.wall()));
         let step = TaskStep {
-            meta: &self.meta,
-            shards: &self.shards,
+            meta: &self.gateway.node.meta,
+            shards: &self.gateway.node.shards,
             gateway: &self.gateway,
             info: &info,
             task: &task,
-            is_over_quota: self.quotas.pauses_move(&info, &task),
         };
-        if let Err(error) = step.run(&mut state).await {
-            tracing::debug!(queue = %info.id, %error, "a message move task could not make progress; will retry");
-        }
+        let what = "a message move task could not make progress; will retry";
+        debug_on_error(what, step.run(&mut state).await);
         (info.id, Some(state))
     }
 
@@ -143,8 +117,8 @@ impl Mover {
     /// second, and so on.
     fn active_queues(&self) -> Result<Vec<Arc<QueueInfo>>, ServiceError> {
         let (mut queues, mut counts) = (Vec::new(), BTreeMap::<_, usize>::new());
-        for queue in self.meta.active_moves(CANDIDATES_MAX)? {
-            if let Some(info) = self.meta.live_queue(queue)? {
+        for queue in self.gateway.node.meta.active_moves(CANDIDATES_MAX)? {
+            if let Some(info) = self.gateway.node.meta.live_queue(queue)? {
                 let count = counts.entry(info.account.clone()).or_default();
                 *count += 1;
                 queues.push((*count, info));
@@ -155,17 +129,13 @@ impl Mover {
     }
 
     fn active_task(&self, queue: QueueId) -> Option<MoveTask> {
-        let tasks = self.meta.move_tasks(queue).inspect_err(|error| {
-            tracing::warn!(%queue, %error, "could not read the message move tasks");
-        });
-        tasks.ok()?.into_iter().find(|task| task.status.is_active())
+        let tasks = warn_on_error(UNREADABLE, self.gateway.node.meta.move_tasks(queue))?;
+        tasks.into_iter().find(|task| task.status.is_active())
     }
 
     /// Stops reporting the stalls of all other queues.
     fn retain_stalls(&self, queues: &BTreeSet<QueueId>) {
-        if let Some(gateway) = self.gateway.get() {
-            let mut stalls = gateway.activity.stalled_moves.lock();
-            stalls.retain(|queue, _| queues.contains(queue));
-        }
+        let mut stalls = self.gateway.node.stalled_moves.lock();
+        stalls.retain(|queue, _| queues.contains(queue));
     }
 }

@@ -11,6 +11,7 @@ use squorum_types::service::{MoveFailure, Page, QueueInfo, ServiceError};
 
 use super::state::TaskState;
 use super::step::TaskStep;
+use crate::operations::RedriveRoom;
 use crate::routing;
 
 /// The current state of a queue to which a task moves messages.
@@ -22,6 +23,7 @@ pub(super) struct Destination {
     pub(super) space: u32,
     /// Whether all of the queue's shards have a majority.
     pub(super) is_available: bool,
+    pub(super) is_over_quota: bool,
 }
 
 impl TaskStep<'_> {
@@ -76,6 +78,7 @@ impl TaskStep<'_> {
             name: String::new(),
             space: u32::MAX,
             is_available: true,
+            is_over_quota: false,
         };
         let Some(info) = self.meta.queue(queue)? else {
             return Ok(destination);
@@ -86,13 +89,15 @@ impl TaskStep<'_> {
                 .get(it.shard)
                 .is_some_and(|it| it.is_available())
         });
-        if info.controls.limits.messages_max.is_some() {
+        if !destination.is_available && info.controls.limits.messages_max.is_some() {
             // The counts of an unavailable queue would not include the messages on their way to it.
-            let space = match self.gateway.get().filter(|_| destination.is_available) {
-                Some(gateway) => gateway.space_in(&info).await,
-                None => None,
-            };
-            destination.space = space.map_or(0, |it| u32::try_from(it).unwrap_or(u32::MAX));
+            destination.space = 0;
+            return Ok(destination);
+        }
+        match self.gateway.admit_redrive(self.info, &info).await {
+            RedriveRoom::Unlimited => {}
+            RedriveRoom::Messages(count) => destination.space = count,
+            RedriveRoom::OverQuota => destination.is_over_quota = true,
         }
         Ok(destination)
     }

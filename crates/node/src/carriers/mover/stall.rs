@@ -65,6 +65,7 @@ mod tests {
             name: String::new(),
             space,
             is_available,
+            is_over_quota: false,
         });
         let find = |change: fn(&mut Situation<'_>)| {
             let mut situation = Situation {

@@ -251,6 +251,7 @@ mod tests {
                 name: String::new(),
                 space,
                 is_available: true,
+                is_over_quota: false,
             }];
             let (mut state, mut served) = (new_state(), vec![0; partitions]);
             set_left(&mut state, &vec![100; partitions]);

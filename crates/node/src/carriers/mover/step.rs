@@ -16,7 +16,7 @@ use super::routes::Destination;
 use super::stall::Situation;
 use super::state::TaskState;
 use crate::error::unavailable;
-use crate::operations::WeakGateway;
+use crate::operations::Gateway;
 use crate::proposals::MetaHandle;
 use crate::requests::{OperationError, unexpected};
 use crate::shards::Shards;
@@ -28,11 +28,9 @@ type Response = (MoveStep, Option<StoredMessage>);
 pub(super) struct TaskStep<'a> {
     pub(super) meta: &'a MetaHandle,
     pub(super) shards: &'a Shards,
-    pub(super) gateway: &'a WeakGateway,
+    pub(super) gateway: &'a Gateway,
     pub(super) info: &'a QueueInfo,
     pub(super) task: &'a MoveTask,
-    /// Whether the destination belongs to another account that has reached its storage quota.
-    pub(super) is_over_quota: bool,
 }
 
 impl TaskStep<'_> {
@@ -43,9 +41,11 @@ impl TaskStep<'_> {
         let may_move = !cancelling && failure.is_none() && state.failure.is_none();
         let routes = routes.unwrap_or_default();
         let destinations = self.destinations(&routes).await?;
-        let count = match may_move && !self.is_over_quota {
-            true => state.count(self.task),
-            false => 0,
+        let is_over_quota = destinations.iter().any(|it| it.is_over_quota);
+        let count = if may_move && !is_over_quota {
+            state.count(self.task)
+        } else {
+            0
         };
         let responses = self.move_messages(state, count, &routes, &destinations);
         let responses = responses.await;
@@ -72,7 +72,7 @@ impl TaskStep<'_> {
         let situation = Situation {
             is_source_available,
             has_transfers: in_transfer > 0,
-            is_over_quota: self.is_over_quota,
+            is_over_quota,
             is_disk_full: self.is_disk_full(),
             blocked_queue: state.blocked_queue(),
             destinations: &destinations,
@@ -86,8 +86,7 @@ impl TaskStep<'_> {
 
     fn is_disk_full(&self) -> bool {
         let mut partitions = self.info.partitions(self.shards.initial_count());
-        let gateway = self.gateway.get();
-        gateway.is_some_and(|gateway| partitions.any(|it| !gateway.disks.has_space(it.shard)))
+        partitions.any(|it| !self.gateway.node.disks.has_space(it.shard))
     }
 
     /// Tells the monitor whether the task has stalled. A task that has ended has no situation.
@@ -103,13 +102,11 @@ impl TaskStep<'_> {
             })
         });
         state.found_stalled_at = stall.is_some().then(Instant::now);
-        if let Some(gateway) = self.gateway.get() {
-            let mut stalls = gateway.activity.stalled_moves.lock();
-            match stall {
-                Some(stall) => stalls.insert(self.info.id, stall),
-                None => stalls.remove(&self.info.id),
-            };
-        }
+        let mut stalls = self.gateway.node.stalled_moves.lock();
+        match stall {
+            Some(stall) => stalls.insert(self.info.id, stall),
+            None => stalls.remove(&self.info.id),
+        };
     }
 
     async fn report(&self, moved: u64, end: Option<MoveStatus>) -> Result<(), ServiceError> {

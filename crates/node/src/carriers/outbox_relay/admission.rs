@@ -27,18 +27,28 @@ impl OutboxRelay {
         target: ShardId,
         transfers: &mut Vec<Transfer>,
     ) -> Result<u64, ServiceError> {
-        if !self.disks.admit_transfer(target, stored_bytes(transfers)) {
-            let membership = self.shards.membership();
+        if !self
+            .node
+            .disks
+            .admit_transfer(target, stored_bytes(transfers))
+        {
+            let membership = self.node.shards.membership();
             let voters = |shard| membership.voters(GroupId::for_shard(shard));
             let shares_disks = voters(target).is_subset(&voters(self.own.id));
-            let is_deleted = |queue| matches!(self.meta.live_queue(QueueId(queue)), Ok(None));
-            let can_checkpoint = self.store.failure().is_none();
+            let is_deleted = |queue| matches!(self.node.meta.live_queue(QueueId(queue)), Ok(None));
+            let can_checkpoint = self.node.store.failure().is_none();
             let fits = |transfer: &&Transfer| match targets_of(transfer)
                 .filter(|it| !is_deleted(it.queue))
                 .count()
             {
                 0 => true,
-                1 => shares_disks && self.disks.admit_move(target, transfer.encoded_len() as u64),
+                1 => {
+                    shares_disks
+                        && self
+                            .node
+                            .disks
+                            .admit_move(target, transfer.encoded_len() as u64)
+                }
                 _ => false,
             };
             let admitted = transfers.iter().take_while(|it| can_checkpoint && fits(it));
@@ -62,7 +72,7 @@ impl OutboxRelay {
         let permits = bytes.min(DELIVERY_BYTES_MAX as u64) as u32;
         let reserved = self.deliveries.acquire_many(permits).await.ok();
         // A delivery that can only time out must not delay those to other shards.
-        if !self.shards.require(target)?.is_available() {
+        if !self.node.shards.require(target)?.is_available() {
             return Err(unavailable("the target shard has no leader"));
         }
         Ok(reserved)

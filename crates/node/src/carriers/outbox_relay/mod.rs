@@ -21,7 +21,6 @@ use squorum_proto::queue::{
     AcceptTransfers, Drop as DropQueue, RejectionReason, Transfer, Transferred, TruncateOutbox,
 };
 use squorum_queue::{outbox_key, read_outbox, read_outbox_targets, targets_of};
-use squorum_store::StateStore;
 use squorum_store::stub::is_stub;
 use squorum_types::service::ServiceError;
 use squorum_types::{QueueId, ShardId};
@@ -29,15 +28,12 @@ use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
 pub use self::admission::DELIVERY_BYTES_MAX;
+use crate::Subsystems;
 use crate::damage::RepairOutcome;
-use crate::disk_admission::DiskAdmission;
 use crate::error::{failed_read, unavailable};
-use crate::operations::WeakGateway;
-use crate::proposals::MetaHandle;
+use crate::operations::Gateway;
 use crate::requests::{OperationError, unexpected};
-use crate::shards::WorkDriver;
-use crate::shards::{Replica, Shards};
-use crate::traffic::Traffic;
+use crate::shards::Replica;
 
 /// Maximum number of transfers to send to a target shard at a time. A message that is larger than
 /// `BYTES_MAX` is sent on its own.
@@ -55,15 +51,10 @@ const RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// The outbox relay of one shard.
 pub struct OutboxRelay {
     pub own: Arc<Replica>,
-    pub store: StateStore,
-    pub shards: Shards,
-    pub meta: MetaHandle,
-    pub work: WorkDriver,
-    pub disks: Arc<DiskAdmission>,
+    pub node: Arc<Subsystems>,
     /// Enforces [`DELIVERY_BYTES_MAX`], with a permit for each byte.
     pub deliveries: Arc<Semaphore>,
-    pub traffic: Arc<Traffic>,
-    pub gateway: WeakGateway,
+    pub gateway: Arc<Gateway>,
 }
 
 impl OutboxRelay {
@@ -103,7 +94,7 @@ impl OutboxRelay {
     }
 
     fn targets(&self) -> BTreeMap<ShardId, Range<u64>> {
-        read_outbox_targets(&self.store, self.own.id).unwrap_or_else(|error| {
+        read_outbox_targets(&self.node.store, self.own.id).unwrap_or_else(|error| {
             tracing::warn!(shard = self.own.id.0, %error, "could not read the outbox");
             BTreeMap::new()
         })
@@ -176,10 +167,9 @@ impl OutboxRelay {
         if numbers.is_empty() {
             return Ok(());
         }
-        let key = |number: &u64| outbox_key(&self.store, self.own.id, target, *number);
+        let key = |number: &u64| outbox_key(&self.node.store, self.own.id, target, *number);
         let keys: Result<Vec<_>, _> = numbers.iter().map(key).collect();
-        let gateway = self.gateway.get().ok_or(unavailable("node is starting"))?;
-        let outcomes = gateway.repair(&keys.map_err(failed_read)?).await;
+        let outcomes = self.gateway.repair(&keys.map_err(failed_read)?).await;
         let mut outcomes = numbers.into_iter().zip(outcomes.map_err(failed_read)?);
         if let Some((first, _)) = outcomes.find(|(_, outcome)| *outcome != RepairOutcome::Lost) {
             transfers.retain(|transfer| transfer.number < first);
@@ -192,7 +182,7 @@ impl OutboxRelay {
 
     fn read(&self, target: ShardId, from: u64) -> Result<Vec<Transfer>, ServiceError> {
         read_outbox(
-            &self.store,
+            &self.node.store,
             self.own.id,
             target,
             from,
@@ -236,7 +226,7 @@ impl OutboxRelay {
         let partitions = accept.transfers.iter().flat_map(targets_of);
         let queues = BTreeSet::from_iter(partitions.map(|partition| QueueId(partition.queue)));
         for queue in &queues {
-            self.work.purge_first(*queue, target).await?;
+            self.node.work.purge_first(*queue, target).await?;
         }
         if let Some(transferred) = self.accept(target, accept.clone()).await? {
             return Ok(transferred);
@@ -253,8 +243,8 @@ impl OutboxRelay {
     fn record_dead_letters(&self, dead_letters: BTreeMap<QueueId, usize>) {
         for (source, count) in dead_letters {
             // Do not record metrics for a queue that has since been deleted.
-            if let Ok(Some(source)) = self.meta.live_queue(source) {
-                self.traffic.dead_letters(&source, count);
+            if let Ok(Some(source)) = self.node.meta.live_queue(source) {
+                self.node.traffic.dead_letters(&source, count);
             }
         }
     }
@@ -277,14 +267,14 @@ impl OutboxRelay {
 
     /// Sends a queue's settings to a shard, or notifies the shard that the queue has been deleted.
     async fn configure_queue(&self, shard: ShardId, queue: QueueId) -> Result<(), ServiceError> {
-        let mut info = self.meta.live_queue(queue)?;
+        let mut info = self.node.meta.live_queue(queue)?;
         if info.is_none() {
             // The local replica may be stale, so confirm that the queue is really gone.
-            self.meta.confirm().await?;
-            info = self.meta.live_queue(queue)?;
+            self.node.meta.confirm().await?;
+            info = self.node.meta.live_queue(queue)?;
         }
         let operation = match info {
-            Some(info) => self.meta.configure(&info)?,
+            Some(info) => self.node.meta.configure(&info)?,
             None => Operation::Drop(DropQueue { queue: queue.0 }),
         };
         self.propose(shard, operation).await?;
@@ -293,6 +283,7 @@ impl OutboxRelay {
 
     async fn propose(&self, shard: ShardId, operation: Operation) -> Result<Kind, OperationError> {
         Ok(self
+            .node
             .shards
             .require(shard)?
             .session

@@ -79,12 +79,12 @@ impl PushHost for Gateway {
     }
 
     fn continue_drops(&self, drops: DropReport) {
-        let now = self.groups.meta.wall();
+        let now = self.node.meta.wall();
         self.push.drops.lock().resume(drops, now);
     }
 
     async fn next_assignment(&self, seen: &Assignment) -> Assignment {
-        let (meta, shards) = (&self.groups.meta, &self.groups.shards);
+        let (meta, shards) = (&self.node.meta, &self.node.shards);
         loop {
             let replicas = shards.replicas().into_iter();
             let leaderships = replicas.map(|replica| replica.group.watch_leadership());
@@ -114,14 +114,14 @@ impl PushHost for Gateway {
     }
 
     async fn wait_for_recent_records(&self) -> Result<(), RecordError> {
-        self.records.access().await.map(drop)
+        self.node.records.access().await.map(drop)
     }
 }
 
 impl Gateway {
     fn assignment(&self) -> Assignment {
-        let is_active = !self.cluster.view.is_cut_off();
-        let (meta, shards) = (&self.groups.meta, &self.groups.shards);
+        let is_active = !self.node.view.is_cut_off();
+        let (meta, shards) = (&self.node.meta, &self.node.shards);
         let leads_metadata = is_active && meta.group.leadership().ready_to_serve;
         // The leader of the metadata group stands in for a shard that has lost its majority, because
         // the jobs of that shard mostly read queues on other shards.
@@ -164,13 +164,13 @@ impl Gateway {
             ports: own_ports.clone(),
             is_local: true,
         }));
-        let membership = self.cluster.membership.get();
+        let membership = self.node.membership.get();
         for member in &membership.members {
             let Some((host, peer_port)) = member.address.rsplit_once(':') else {
                 continue;
             };
             // Assume that a member that has not reported its ports uses the same ones as this node.
-            let report = self.cluster.view.report(member.node);
+            let report = self.node.view.report(member.node);
             let mut ports = match report.as_ref().and_then(|report| report.push.as_ref()) {
                 Some(push) => push.ports.iter().map(|port| *port as u16).collect(),
                 None => own_ports.clone(),

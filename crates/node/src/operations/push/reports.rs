@@ -36,7 +36,7 @@ impl Gateway {
         count: u64,
         reason: &str,
     ) -> Option<u64> {
-        let (now, series) = (self.groups.meta.wall(), || self.entropy.next_u64());
+        let (now, series) = (self.node.meta.wall(), || self.node.entropy.next_u64());
         self.push
             .drops
             .lock()
@@ -46,7 +46,7 @@ impl Gateway {
     /// Returns this node's recent drops for up to `count_max` subscriptions and schedule groups. The
     /// drops of either are forgotten when it is deleted.
     pub fn local_drops(&self, count_max: usize) -> Vec<DropReport> {
-        let (drops, now) = (&self.push.drops, self.groups.meta.wall());
+        let (drops, now) = (&self.push.drops, self.node.meta.wall());
         let mut reports = drops.lock().recent(count_max, now);
         reports.retain(|it| {
             let keys = [records::subscription, groups::key].map(|key| key(&it.subscription));

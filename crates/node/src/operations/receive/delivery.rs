@@ -4,7 +4,6 @@
 //! because applications often check that queue as soon as the receive returns.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -17,8 +16,7 @@ use squorum_types::{
 };
 use tokio::time::Instant;
 
-use super::ReceiveParams;
-use super::encrypted::ONLY_STUBS;
+use super::Receive;
 use crate::encryption::{DecryptError, id_and_group};
 use crate::error::internal;
 use crate::operations::Gateway;
@@ -30,7 +28,7 @@ use crate::shards::ShardHandle;
 ///
 /// The transfer needs two commits and normally takes a few milliseconds. It takes longer if the
 /// target shard has no leader, but we do not hold up the receive for an election.
-pub(super) const ARRIVAL_TIMEOUT: Duration = Duration::from_millis(200);
+const ARRIVAL_TIMEOUT: Duration = Duration::from_millis(200);
 /// Timeout for the RPC to the leader. The leader responds within `ARRIVAL_TIMEOUT` unless it is
 /// hung.
 const RPC_TIMEOUT: Duration = Duration::from_millis(250);
@@ -48,21 +46,53 @@ struct Decrypted {
     corruption: Option<DecryptError>,
 }
 
-impl Gateway {
-    /// Decrypts the messages that the shard returned for a receive. Returns `None` if there are no
-    /// messages to deliver.
-    ///
-    /// Dropping the returned [`Delivery`] without confirming it undoes the receive.
-    pub(super) async fn delivery(
+/// What a receive found in one partition.
+pub(super) enum Found {
+    /// Dropping the delivery without confirming it undoes the receive.
+    Messages(Delivery),
+    Nothing,
+    OnlyStubs,
+}
+
+impl Receive<'_> {
+    /// Builds a delivery from the shard's result for a receive.
+    pub(super) async fn deliver(
         &self,
-        queue: &Arc<QueueInfo>,
         partition: PartitionId,
-        params: &ReceiveParams,
         applied: CommandResult,
-    ) -> Result<Option<Delivery>, ServiceError> {
+    ) -> Result<Found, ServiceError> {
+        let (gateway, queue, moved) = (self.gateway, &self.queue, applied.moved);
+        let found = self.decrypt(partition, applied).await?;
+        if let Found::Messages(delivery) = &found
+            && queue.partition_count > 1
+        {
+            let readiness = gateway.shard_of(queue, partition)?.readiness(partition);
+            readiness.record_age(partition, self.age_of(delivery));
+        }
+        if moved {
+            let total_max = gateway.time_limits().scale(ARRIVAL_TIMEOUT);
+            let wait = gateway.await_dead_letters(queue, partition);
+            Box::pin(self.arrival_waits.spend(total_max, wait)).await;
+        }
+        Ok(found)
+    }
+
+    /// Returns the age of the last message that is delivered for the first time, or zero if there is
+    /// none. The age of any other message says nothing about the backlog.
+    pub(super) fn age_of(&self, delivery: &Delivery) -> Duration {
+        let last = delivery.messages.iter().rfind(|it| it.receive_count == 1);
+        let age_ms = last.map_or(0, |it| self.gateway.node.meta.wall().ms_since(it.sent_at));
+        Duration::from_millis(age_ms)
+    }
+
+    async fn decrypt(
+        &self,
+        partition: PartitionId,
+        applied: CommandResult,
+    ) -> Result<Found, ServiceError> {
         let received = match applied.kind {
             Kind::Received(received) => received,
-            Kind::Released(_) => return Ok(None),
+            Kind::Released(_) => return Ok(Found::Nothing),
             other => return Err(unexpected(&other)),
         };
         let receive = applied.receive;
@@ -71,61 +101,42 @@ impl Gateway {
         })?;
         let has_effect = !received.messages.is_empty() || !received.attempt_hash.is_empty();
         let (delivered, stored) = (&received.messages, applied.messages);
-        let keys = match self.cluster_keys.receipt_handle_keys() {
-            Ok(keys) => keys,
-            Err(error) => {
-                // Undo the receive by dropping a delivery without confirming it.
-                drop(Delivery::new(Vec::new(), receive));
-                return Err(error);
-            }
-        };
-        let decrypted =
-            self.decrypt_all(queue, partition, params, delivered, stored, &keys.current);
+        // From this point on, an early return drops `receive`, which undoes it.
+        let keys = self.gateway.node.cluster_keys.receipt_handle_keys()?;
+        let decrypted = self.decrypt_all(partition, delivered, stored, &keys.current);
         let decrypted = decrypted.await;
-        // From this point on, an early return drops `delivery`, which undoes the receive unless it
-        // has been confirmed.
         let delivery = Delivery::new(decrypted.readable, receive);
         let has_unreadable = !decrypted.unreadable.is_empty();
-        let skipped = decrypted.key_error.or(has_unreadable.then_some(ONLY_STUBS));
-        if skipped.is_some() {
-            let attempt = received.attempt_hash;
-            Box::pin(self.defer(queue, partition, decrypted.unreadable, attempt)).await?;
+        if has_unreadable {
+            Box::pin(self.defer(partition, decrypted.unreadable, received.attempt_hash)).await?;
         }
-        let corruption = decrypted
-            .corruption
-            .map(|error| internal(&error.to_string()));
-        match skipped.or(corruption) {
-            _ if !delivery.messages.is_empty() => Ok(Some(delivery)),
-            Some(error) => {
-                delivery.confirm();
-                Err(error)
-            }
-            None if has_effect => Ok(None),
-            None => {
-                // The receive changed nothing, so there is nothing to undo. Confirm the delivery
-                // anyway, because dropping an unconfirmed delivery would propose a command to undo
-                // the receive.
-                delivery.confirm();
-                Ok(None)
-            }
-        }
+        let nothing = match (decrypted.key_error, decrypted.corruption) {
+            _ if !delivery.messages.is_empty() => return Ok(Found::Messages(delivery)),
+            (Some(error), _) => Err(error),
+            _ if has_unreadable => Ok(Found::OnlyStubs),
+            (_, Some(error)) => Err(internal(&error.to_string())),
+            _ if has_effect => return Ok(Found::Nothing),
+            _ => Ok(Found::Nothing),
+        };
+        // There is nothing to undo, and dropping the delivery would propose a command to do so.
+        delivery.confirm();
+        nothing
     }
 
     async fn decrypt_all(
         &self,
-        queue: &QueueInfo,
         partition: PartitionId,
-        params: &ReceiveParams,
         deliveries: &[proto::DeliveredMessage],
         stored: Vec<StoredMessage>,
         handle_key: &ReceiptHandleKey,
     ) -> Decrypted {
+        let (node, queue) = (&self.gateway.node, &self.queue);
         let mut stored: BTreeMap<u64, StoredMessage> = stored
             .into_iter()
             .map(|message| (message.seq, message))
             .collect();
         let fifo = queue.attributes.is_fifo();
-        let kms_deadline = self.kms_deadline(queue, params);
+        let kms_deadline = self.kms_deadline();
         let mut decrypted = Decrypted::default();
         decrypted.readable.reserve(deliveries.len());
         let mut blocked_groups = Vec::new();
@@ -140,7 +151,7 @@ impl Gateway {
                 seq,
                 delivery_number,
             };
-            match self
+            match node
                 .encryptor
                 .decrypt_message(queue, &message, kms_deadline)
                 .await
@@ -154,7 +165,7 @@ impl Gateway {
                         seq,
                         delivery_number,
                     };
-                    let handle = handle.encode(handle_key, self.groups.meta.level());
+                    let handle = handle.encode(handle_key, node.meta.level());
                     let message = received_message(handle, delivered, envelope, sent_at, fifo);
                     decrypted.readable.push(message);
                 }
@@ -164,7 +175,7 @@ impl Gateway {
                     decrypted.key_error = Some(error);
                 }
                 Err(DecryptError::Damaged) => {
-                    self.damage.has_received_stub.store(true, Ordering::Relaxed);
+                    node.damage.has_received_stub.store(true, Ordering::Relaxed);
                     blocked_groups.extend(id_and_group(&message).map(|(_, group)| group));
                     decrypted.unreadable.push(reference);
                 }
@@ -179,7 +190,9 @@ impl Gateway {
         }
         decrypted
     }
+}
 
+impl Gateway {
     /// Waits briefly until the messages that have already left `partition` have reached their
     /// target queues.
     pub async fn await_dead_letters(&self, queue: &QueueInfo, partition: PartitionId) {
@@ -193,7 +206,7 @@ impl Gateway {
         let shard = handle.id;
         match handle.leadership().leader {
             Some(leader) if leader != handle.node() => {
-                let transferred = self.cluster.leaders.transferred(leader, shard);
+                let transferred = self.node.leaders.transferred(leader, shard);
                 let _ =
                     tokio::time::timeout(self.time_limits().scale(RPC_TIMEOUT), transferred).await;
             }
@@ -206,11 +219,11 @@ impl Gateway {
     pub(crate) async fn transferred(&self, shard: ShardId) {
         let deadline = Instant::now() + self.time_limits().scale(ARRIVAL_TIMEOUT);
         // Read errors can be ignored here, because a state store failure stops the node.
-        let Ok(initial) = read_outbox_targets(&self.groups.store, shard) else {
+        let Ok(initial) = read_outbox_targets(&self.node.store, shard) else {
             return;
         };
         while Instant::now() < deadline {
-            let Ok(pending) = read_outbox_targets(&self.groups.store, shard) else {
+            let Ok(pending) = read_outbox_targets(&self.node.store, shard) else {
                 return;
             };
             let has_arrived = initial.iter().all(|(target, numbers)| {

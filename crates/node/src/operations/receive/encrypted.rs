@@ -21,28 +21,20 @@ use squorum_types::service::{
 use squorum_types::{Feature, PartitionId, lease_handle};
 use tokio::time::Instant;
 
-use super::ReceiveParams;
+use super::Receive;
 use crate::operations::Gateway;
-use crate::requests::RequestOptions;
 
 const DEFER_MS: u64 = 2_000;
 const KMS_WAIT: Duration = Duration::from_secs(1);
 /// Maximum time to wait for the KMS during an outage. A longer wait would only delay the readable
 /// messages.
 const KMS_WAIT_IN_OUTAGE: Duration = Duration::from_millis(100);
-/// Maximum time that a short poll spends skipping unreadable messages.
-pub(super) const SKIP_TIME: Duration = Duration::from_secs(1);
 /// The visibility timeout that we use when the client requests a timeout of 0. It keeps the
 /// messages hidden while the gateway decrypts them.
 ///
 /// If a message cannot be decrypted, the gateway restores its receive count. If the message stayed
 /// visible in the meantime, other receives could increase the count beyond `maxReceiveCount`.
 pub(super) const HOLD_SECONDS: u32 = 10;
-
-/// The result of a receive from one partition that returned nothing but stubs. Clients never see it.
-pub(super) const ONLY_STUBS: ServiceError = ServiceError::Unavailable {
-    reason: "the next messages are damaged",
-};
 
 pub(super) fn is_key_error(error: &ServiceError) -> bool {
     matches!(
@@ -51,26 +43,19 @@ pub(super) fn is_key_error(error: &ServiceError) -> bool {
     )
 }
 
-impl Gateway {
-    /// Returns `true` if there is reason to expect unreadable messages.
-    pub(super) fn may_defer(&self) -> bool {
-        self.encryptor.kms_options.is_some()
-            || self.damage.has_received_stub.load(Ordering::Relaxed)
-    }
-
-    pub(super) fn kms_deadline(&self, queue: &QueueInfo, params: &ReceiveParams) -> Instant {
-        let kms_options = self.encryptor.kms_options.as_ref();
+impl Receive<'_> {
+    pub(super) fn kms_deadline(&self) -> Instant {
+        let kms_options = self.gateway.node.encryptor.kms_options.as_ref();
         let wait = match kms_options.and_then(|kms_options| kms_options.kms.outage()) {
             Some(_) => KMS_WAIT_IN_OUTAGE,
             None => KMS_WAIT,
         };
-        let visibility = Duration::from_secs(params.visibility_seconds(queue).into());
+        let visibility = Duration::from_secs(self.visibility_seconds(&self.queue).into());
         Instant::now() + wait.min(visibility / 2)
     }
 
     pub(super) async fn defer(
         &self,
-        queue: &Arc<QueueInfo>,
         partition: PartitionId,
         deliveries: Vec<DeliveryReference>,
         attempt_hash: Bytes,
@@ -84,22 +69,30 @@ impl Gateway {
                 attempt_hash: attempt_hash.clone(),
             })
         };
-        self.execute(queue, partition, RequestOptions::default(), build)
-            .await?;
+        self.gateway.execute(&self.queue, partition, build).await?;
         Ok(())
+    }
+}
+
+impl Gateway {
+    /// Returns `true` if there is reason to expect unreadable messages.
+    pub(super) fn may_defer(&self) -> bool {
+        self.node.encryptor.kms_options.is_some()
+            || self.node.damage.has_received_stub.load(Ordering::Relaxed)
     }
 
     /// Makes messages visible again after they were hidden for decryption. The client requested a
     /// visibility timeout of 0, which we temporarily replaced with [`HOLD_SECONDS`].
     pub(super) async fn end_hold(&self, queue: &Arc<QueueInfo>, held: &[ReceivedMessage]) {
         // The shard takes a change with the receipt handle as proof that a client has the message.
-        let uses_lease = self.groups.shards.all_have(Feature::ConfirmedReceives);
+        let uses_lease_handle = self.node.shards.all_have(Feature::ConfirmedReceives);
         let entries = held.iter();
         let entries = entries.map(|message| ChangeVisibilityEntry {
             error: None,
-            handle: match uses_lease {
-                true => lease_handle::from_receipt_handle(&message.receipt_handle),
-                false => message.receipt_handle.clone(),
+            handle: if uses_lease_handle {
+                lease_handle::from_receipt_handle(&message.receipt_handle)
+            } else {
+                message.receipt_handle.clone()
             },
             visibility_timeout_seconds: 0,
         });
@@ -127,8 +120,8 @@ impl Gateway {
             Some(transient) => return Err(transient),
             None => {}
         }
-        if self.encryptor.kms_key_id(queue).is_some() {
-            self.encryptor.message_key(queue).await?;
+        if self.node.encryptor.kms_key_id(queue).is_some() {
+            self.node.encryptor.message_key(queue).await?;
         }
         Ok(())
     }

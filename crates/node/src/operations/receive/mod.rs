@@ -1,79 +1,61 @@
 //! Implements `ReceiveMessage`, including long polling across the partitions of a queue.
 //!
 //! Polling an empty queue does not write to the log. Every replica updates a readiness index as it
-//! applies entries. A long poll can therefore wait on the indexes of its own node, regardless of
-//! which nodes lead the partitions. If the node has no replica of a shard, the shard's leader fills
-//! a mirror that takes the place of the index.
+//! applies entries, so a long poll waits on the indexes of its own node, regardless of which nodes
+//! lead the partitions. If the node has no replica of a shard, the shard's leader fills a mirror that
+//! takes the place of the index.
 //!
-//! A follower's index may be out of date, however. If another node leads a partition, the poll
-//! queries that node in three cases: when the local index shows available messages, after a short
-//! initial wait (see [`trust`]), and before the poll returns an empty response.
-//!
-//! Polls prefer the partitions that this node leads, and [`turns`] keeps the others from starving.
+//! [`plan`] decides when a receive asks a partition, waits or returns. [`Receive::run`] carries out
+//! those steps, and [`observe`] tells the planner what this node knows.
 
+mod ask;
 mod delivery;
 mod encrypted;
-mod fill;
-mod in_flight;
-mod partitions;
-mod registration;
+mod observe;
+mod order;
+mod plan;
 mod trust;
 mod turns;
+mod wait;
 mod wait_budget;
-mod waiting;
 
-use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures::future::join_all;
-use squorum_proto::queue::Receive;
+use squorum_proto::queue as proto;
 use squorum_types::service::{Delivery, QueueInfo, ReceiveRequest, ServiceError};
 use squorum_types::{DeduplicationHash, Interrupt, PartitionId};
 use tokio::time::Instant;
 
-use self::encrypted::{HOLD_SECONDS, ONLY_STUBS, SKIP_TIME, is_key_error};
-pub(crate) use self::trust::ReadinessTrust;
-pub(crate) use self::turns::Turns;
+use self::delivery::Found;
+use self::encrypted::{HOLD_SECONDS, is_key_error};
+pub(super) use self::order::Distance;
+use self::plan::{Goal, Outcome, Planner, Step};
+pub(super) use self::trust::ReadinessTrust;
+pub(super) use self::turns::Turns;
 use self::wait_budget::WaitBudget;
 use crate::operations::Gateway;
+use crate::replicas::ReceivePermit;
 
-/// The parameters of a receive, apart from its deadline.
-#[derive(Clone)]
-struct ReceiveParams {
+/// One receive in progress.
+struct Receive<'a> {
+    gateway: &'a Gateway,
+    queue: Arc<QueueInfo>,
     messages_max: u32,
     /// The requested visibility timeout, or `None` to use the queue's setting at the time of the
     /// receive.
     visibility_timeout_seconds: Option<u32>,
     /// The hash of the `ReceiveRequestAttemptId`, or empty if the request has none.
     attempt_hash: Bytes,
-    /// Whether this is a short poll. A short poll does not wait for messages, and it can return an
-    /// error if the queue has reached its in-flight limit.
-    is_short_poll: bool,
     interrupt: Interrupt,
     /// The time spent waiting for dead letters to reach their queue.
     arrival_waits: WaitBudget,
-}
-
-impl ReceiveParams {
-    /// Returns the command for this receive, without a partition or a node.
-    fn command(&self, queue: &QueueInfo) -> Receive {
-        Receive {
-            partition: None,
-            version: queue.version,
-            messages_max: self.messages_max,
-            visibility_timeout_ms: u64::from(self.visibility_seconds(queue)) * 1000,
-            attempt_hash: self.attempt_hash.clone(),
-            replay_only: false,
-            node: 0,
-        }
-    }
-
-    fn visibility_seconds(&self, queue: &QueueInfo) -> u32 {
-        self.visibility_timeout_seconds
-            .unwrap_or(queue.attributes.visibility_timeout_seconds)
-    }
+    delivery: Option<Delivery>,
+    /// The permit with which an index has just woken the poll.
+    permit: Option<ReceivePermit>,
+    /// The reason that the last unreadable messages could not be decrypted.
+    key_error: Option<ServiceError>,
 }
 
 impl Gateway {
@@ -82,227 +64,120 @@ impl Gateway {
         queue: &Arc<QueueInfo>,
         request: ReceiveRequest,
     ) -> Result<Delivery, ServiceError> {
-        let semaphore = Arc::clone(&self.limits.receives);
-        let _permit = semaphore.try_acquire_owned().map_err(|_| {
-            self.activity.metrics.receives_rejected.increment();
+        let _permit = self.limits.receives.try_acquire().map_err(|_| {
+            self.node.metrics.receives_rejected.increment();
             ServiceError::Throttled
         })?;
-        if self.encryptor.missing_master_key().is_some() {
+        if self.node.encryptor.missing_master_key().is_some() {
             let reason = "this node does not have the cluster's current master key";
             return Err(ServiceError::KeyUnavailable { reason });
         }
-        let wait_seconds = request.wait_time_seconds;
-        let wait_seconds =
-            wait_seconds.unwrap_or(queue.attributes.receive_message_wait_time_seconds);
-        let deadline = Instant::now() + Duration::from_secs(wait_seconds.into());
-        let mut params = ReceiveParams {
+        let mut receive = Receive {
+            gateway: self,
+            queue: Arc::clone(queue),
             messages_max: u32::try_from(request.messages_max).unwrap_or(u32::MAX),
             visibility_timeout_seconds: request.visibility_timeout_seconds,
             attempt_hash: attempt_hash(queue, &request.attempt_id),
-            is_short_poll: wait_seconds == 0,
             interrupt: request.interrupt,
             arrival_waits: WaitBudget::default(),
+            delivery: None,
+            permit: None,
+            key_error: None,
         };
-        let is_held = params.visibility_seconds(queue) == 0 && self.may_defer();
+        let is_held = receive.visibility_seconds(queue) == 0 && self.may_defer();
         if is_held {
-            params.visibility_timeout_seconds = Some(HOLD_SECONDS);
-            // If the client requested a visibility timeout of 0, a retry never returns the result
-            // of the original receive. There is therefore no need to record the attempt ID.
-            params.attempt_hash = Bytes::new();
+            receive.visibility_timeout_seconds = Some(HOLD_SECONDS);
+            // With a visibility timeout of 0, a retry never returns the result of the original
+            // receive, so there is no need to record the attempt ID.
+            receive.attempt_hash = Bytes::new();
         }
-        let delivery = self.receive_readable(queue, &params, deadline).await?;
-        if is_held && !delivery.messages.is_empty() {
+        let default_wait = queue.attributes.receive_message_wait_time_seconds;
+        let wait = Duration::from_secs(request.wait_time_seconds.unwrap_or(default_wait).into());
+        receive.run(wait).await?;
+        let Some(delivery) = receive.delivery else {
+            self.check_majority().await?;
+            let unreadable = &self.node.encryptor.data_keys.unreadable;
+            if receive.key_error.is_some() || unreadable.has_any_in(queue.id) {
+                Box::pin(self.check_empty_receive(queue, receive.key_error)).await?;
+            }
+            return Ok(Delivery::empty());
+        };
+        if is_held {
             Box::pin(self.end_hold(queue, &delivery.messages)).await;
         }
         Ok(delivery)
     }
+}
 
-    /// Receives messages, and tries again if none of them could be decrypted. See [`encrypted`] for
-    /// details.
-    async fn receive_readable(
-        &self,
-        queue: &Arc<QueueInfo>,
-        params: &ReceiveParams,
-        deadline: Instant,
-    ) -> Result<Delivery, ServiceError> {
-        let mut skipped = None;
-        let mut skip_until = None;
-        let delivery = loop {
-            match self.receive_once(queue, params, deadline).await {
-                Err(error) if is_key_error(&error) => skipped = Some(error),
-                Err(error) if error == ONLY_STUBS => {}
-                received => break received?,
-            }
-            let now = Instant::now();
-            // A long poll keeps skipping unreadable messages until its wait time ends.
-            let skip_until = *skip_until.get_or_insert(deadline.max(now + SKIP_TIME));
-            if now >= skip_until || params.interrupt.is_raised() {
-                break Delivery::empty();
-            }
-        };
-        let unreadable = &self.encryptor.data_keys.unreadable;
-        if delivery.messages.is_empty() && (skipped.is_some() || unreadable.has_any_in(queue.id)) {
-            Box::pin(self.check_empty_receive(queue, skipped)).await?;
+impl Receive<'_> {
+    /// Carries out the planner's steps, and leaves the messages in `self.delivery`.
+    ///
+    /// The steps that are rare or slow are boxed, which keeps the future of every receive small.
+    async fn run(&mut self, wait: Duration) -> Result<(), ServiceError> {
+        let mut planner = Planner::new(Goal {
+            messages_max: self.messages_max,
+            is_fifo: self.queue.attributes.is_fifo(),
+            has_attempt_id: !self.attempt_hash.is_empty(),
+            wait_until: (!wait.is_zero()).then(|| Instant::now() + wait),
+        });
+        let mut outcome = Outcome::Nothing;
+        loop {
+            let step = planner.next(outcome, self);
+            // Only the very next step may use a permit. Dropping it wakes another poll.
+            let is_for_step = |permit: &ReceivePermit| matches!(step, Step::Ask(ask) if ask.partition == permit.partition);
+            let permit = self.permit.take().filter(is_for_step);
+            let result = match step {
+                Step::Replay => Box::pin(self.replay()).await,
+                Step::TakeTurn => Ok(Outcome::Ordered(self.gateway.poll_order(&self.queue))),
+                Step::Ask(ask) => self.ask(ask, permit).await,
+                Step::Count(partitions) => Ok(Outcome::Counted(
+                    Box::pin(self.find_empty(&partitions)).await,
+                )),
+                Step::Wait { until, count } => self.wait(planner.partitions(), until, &count).await,
+                Step::Sleep(until) => Box::pin(self.sleep(until)).await,
+                Step::Fill(shares) => Ok(Box::pin(self.fill(shares)).await),
+                Step::Return(result) => return result,
+            };
+            outcome = match result {
+                Ok(outcome) => outcome,
+                Err(error) if is_key_error(&error) => {
+                    self.key_error = Some(error);
+                    Outcome::Unreadable
+                }
+                Err(error) => Outcome::Failed(error),
+            };
         }
-        Ok(delivery)
     }
 
-    async fn receive_once(
-        &self,
-        queue: &Arc<QueueInfo>,
-        params: &ReceiveParams,
-        deadline: Instant,
-    ) -> Result<Delivery, ServiceError> {
-        if let Some(delivery) = self.replay(queue, params).await? {
-            return Ok(delivery);
+    /// Keeps the messages that `partition` has returned for the response.
+    fn keep(&mut self, partition: PartitionId, found: Found) -> Outcome {
+        let more = match found {
+            Found::Messages(more) => more,
+            Found::Nothing => return Outcome::Nothing,
+            Found::OnlyStubs => return Outcome::Unreadable,
+        };
+        let count = more.messages.len() as u32;
+        match &mut self.delivery {
+            Some(delivery) => delivery.join(more),
+            None => self.delivery = Some(more),
         }
-        let order = self.poll_order(queue);
-        let partitions = &order.partitions;
-        let asks_all =
-            || params.is_short_poll && self.are_distant_and_seem_empty(queue, partitions);
-        let found = match order.to_verify.filter(|_| !asks_all()) {
-            Some(partition) => Box::pin(self.verify_empty(queue, partition, params)).await?,
-            None => None,
-        };
-        let mut delivery = match found {
-            Some(delivery) => delivery,
-            None => self.poll(queue, partitions, params, deadline).await?,
-        };
-        self.fill(queue, partitions, params, &mut delivery).await;
-        Ok(delivery)
+        Outcome::Received { partition, count }
     }
 
-    /// Checks every partition for an earlier receive with the same `ReceiveRequestAttemptId`, and
-    /// returns the messages that it delivered.
-    async fn replay(
-        &self,
-        queue: &Arc<QueueInfo>,
-        params: &ReceiveParams,
-    ) -> Result<Option<Delivery>, ServiceError> {
-        if params.attempt_hash.is_empty() {
-            return Ok(None);
+    /// Returns the command for this receive, without a partition or a node.
+    fn command(&self, queue: &QueueInfo) -> proto::Receive {
+        proto::Receive {
+            version: queue.version,
+            messages_max: self.messages_max,
+            visibility_timeout_ms: u64::from(self.visibility_seconds(queue)) * 1000,
+            attempt_hash: self.attempt_hash.clone(),
+            ..proto::Receive::default()
         }
-        let mut replayed: Option<Delivery> = None;
-        let partitions = self.available_partitions(queue).into_iter();
-        let replays = partitions.map(|it| self.receive_from(queue, it, params, true));
-        for found in join_all(replays).await {
-            match (&mut replayed, found?) {
-                (Some(replayed), Some(more)) => replayed.join(more),
-                (_, None) => {}
-                (none, first) => *none = first,
-            }
-        }
-        Ok(replayed)
     }
 
-    async fn poll(
-        &self,
-        queue: &Arc<QueueInfo>,
-        partitions: &[PartitionId],
-        params: &ReceiveParams,
-        deadline: Instant,
-    ) -> Result<Delivery, ServiceError> {
-        if params.is_short_poll {
-            let found = self.try_partitions(queue, partitions, params, true).await?;
-            if found.is_none() {
-                self.check_majority().await?;
-            }
-            return Ok(found.unwrap_or_else(Delivery::empty));
-        }
-        if self.disks.standby.is_on() {
-            return Box::pin(self.poll_leaders(queue, partitions, params, deadline)).await;
-        }
-        let query_at = self.dispatch.readiness_trust.query_at(Instant::now());
-        if let Some(query_at) = query_at {
-            let partitions_with_messages = self.partitions_with_messages(queue, partitions);
-            if let Some(delivery) = self
-                .try_partitions(queue, &partitions_with_messages, params, false)
-                .await?
-            {
-                return Ok(delivery);
-            }
-            if let Some(delivery) = self
-                .wait(queue, partitions, params, query_at, pending())
-                .await?
-            {
-                return Ok(delivery);
-            }
-        }
-        let candidates = self.partitions_to_query(queue, partitions);
-        let mut empty = Vec::new();
-        if self.are_distant_and_seem_empty(queue, &candidates) {
-            // The poll stays registered while the leaders respond, so that a send can take it along.
-            let answered = async { empty = self.find_empty(queue, &candidates).await };
-            let until = deadline.min(self.request_deadline());
-            let waiting = self.wait(queue, partitions, params, until, answered);
-            if let Some(delivery) = Box::pin(waiting).await? {
-                return Ok(delivery);
-            }
-        }
-        if let Some(delivery) = self
-            .try_unless_empty(queue, &candidates, &empty, params, false)
-            .await?
-        {
-            if query_at.is_some() {
-                let trust = &self.dispatch.readiness_trust;
-                trust.record_miss(self.age_of(&delivery), Instant::now());
-            }
-            return Ok(delivery);
-        }
-        if let Some(delivery) = self
-            .wait(queue, partitions, params, deadline, pending())
-            .await?
-        {
-            return Ok(delivery);
-        }
-        if self.must_end(params) {
-            return Ok(Delivery::empty());
-        }
-        // Query the leaders once more before returning an empty response. The local replica may be
-        // missing messages, especially if a shard had no leader when the poll started.
-        let last = self.try_partitions(queue, partitions, params, true).await?;
-        Ok(last.unwrap_or_else(Delivery::empty))
-    }
-
-    /// Returns the partitions whose leaders a long poll queries before it waits. An inactive partition
-    /// with an empty mirror is left out, because it rarely has messages and its leader will offer them.
-    fn partitions_to_query(
-        &self,
-        queue: &QueueInfo,
-        partitions: &[PartitionId],
-    ) -> Vec<PartitionId> {
-        let is_idle = |partition: &PartitionId| {
-            let shard = self.shard_of(queue, *partition);
-            !queue.attributes.is_fifo()
-                && partition.index >= queue.active_partitions()
-                && shard.is_ok_and(|it| {
-                    it.current_replica().is_none() && it.status(*partition).deliverable == 0
-                })
-        };
-        let has_leader = |partition: &PartitionId| {
-            self.shard_of(queue, *partition)
-                .is_ok_and(|it| it.has_leader())
-        };
-        // While a shard has no leader, sends go to the inactive partitions.
-        let is_stable = partitions.iter().all(has_leader);
-        let partitions = partitions.iter().copied();
-        partitions
-            .filter(|it| !(is_stable && is_idle(it)))
-            .collect()
-    }
-
-    /// Returns the partitions that have deliverable messages according to the local readiness
-    /// indexes.
-    fn partitions_with_messages(
-        &self,
-        queue: &QueueInfo,
-        partitions: &[PartitionId],
-    ) -> Vec<PartitionId> {
-        let has_messages = |partition: &PartitionId| {
-            let shard = self.shard_of(queue, *partition);
-            shard.is_ok_and(|it| it.status(*partition).deliverable > 0 && it.is_available())
-        };
-        partitions.iter().copied().filter(has_messages).collect()
+    fn visibility_seconds(&self, queue: &QueueInfo) -> u32 {
+        self.visibility_timeout_seconds
+            .unwrap_or(queue.attributes.visibility_timeout_seconds)
     }
 }
 

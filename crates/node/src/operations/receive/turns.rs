@@ -21,28 +21,23 @@ const QUEUES_MAX: usize = 64 * 1024;
 
 /// The place of one poll in the rotation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(in crate::operations) struct Turn {
+pub(super) struct Turn {
     /// The index of the partition that the poll's block belongs to.
-    pub(in crate::operations) partition: u16,
-    pub(in crate::operations) is_fair: bool,
+    pub(super) partition: u16,
+    pub(super) is_fair: bool,
     /// Whether that partition comes first even if it only has messages from noisy tenants.
-    pub(in crate::operations) admits_noisy: bool,
+    pub(super) admits_noisy: bool,
     /// Whether to query that partition's leader even if the partition appears to be empty.
-    pub(in crate::operations) verifies_empty: bool,
+    pub(super) verifies_empty: bool,
 }
 
 /// Counts the polls of each queue separately. With a shared counter, a client that polls several
 /// queues in a fixed order could spend all fair polls on the same queue.
 #[derive(Debug, Default)]
-pub(crate) struct Turns(Mutex<BTreeMap<QueueId, Rotation>>);
+pub(in crate::operations) struct Turns(Mutex<BTreeMap<QueueId, Rotation>>);
 
 impl Turns {
-    pub(in crate::operations) fn take(
-        &self,
-        queue: QueueId,
-        partitions: u16,
-        entropy: &dyn Entropy,
-    ) -> Turn {
+    pub(super) fn take(&self, queue: QueueId, partitions: u16, entropy: &dyn Entropy) -> Turn {
         if partitions <= 1 {
             return Turn::default();
         }

@@ -1,14 +1,13 @@
 //! Limits the total time that one receive spends on optional waits, however many partitions it tries.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-/// The time that a receive has waited so far. Clones share it.
-#[derive(Clone, Default)]
-pub(super) struct WaitBudget(Arc<Mutex<Duration>>);
+/// The time that a receive has waited so far.
+#[derive(Default)]
+pub(super) struct WaitBudget(Mutex<Duration>);
 
 impl WaitBudget {
     /// Runs `wait`, unless the earlier waits have already taken `total_max`.
@@ -33,7 +32,7 @@ mod tests {
         for (each_ms, total_ms) in [(5, 40), (120, 240), (250, 250)] {
             let (budget, start) = (WaitBudget::default(), Instant::now());
             for _ in 0..8 {
-                budget.clone().spend(ms(200), sleep(ms(each_ms))).await;
+                budget.spend(ms(200), sleep(ms(each_ms))).await;
             }
             assert_eq!(start.elapsed(), ms(total_ms));
         }

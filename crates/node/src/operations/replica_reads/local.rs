@@ -38,9 +38,9 @@ impl Gateway {
         });
         let queries = BTreeMap::from_iter(queries);
         let mut reader = Reader {
-            store: self.groups.store.clone(),
-            quotas: Arc::clone(&self.quotas),
-            now: self.groups.meta.wall(),
+            store: self.node.store.clone(),
+            quotas: Arc::clone(&self.node.quotas),
+            now: self.node.meta.wall(),
             scanner: DataKeyScanner::default(),
             scanned: None,
         };
@@ -62,10 +62,10 @@ impl Gateway {
                 });
             Vec::from_iter(reports)
         };
-        let mut reports = self.groups.apply_on.run(read).await;
+        let mut reports = self.node.apply_on.run(read).await;
         // A replica's rows are deleted only after it has been removed from the table of shards.
         reports.retain(|(read, _)| {
-            let current = self.groups.shards.replica(read.id);
+            let current = self.node.shards.replica(read.id);
             current.is_some_and(|current| Arc::ptr_eq(&current, read))
         });
         ReadReplicasResponse {
@@ -74,10 +74,7 @@ impl Gateway {
     }
 
     fn readable_replica(&self, shard: ShardId, topic: ReplicaTopic) -> Option<Arc<Replica>> {
-        let (replica, membership) = (
-            self.groups.shards.replica(shard)?,
-            self.cluster.membership.get(),
-        );
+        let (replica, membership) = (self.node.shards.replica(shard)?, self.node.membership.get());
         let placed = membership.placement.shard(shard)?;
         let has_copy = replica.group.applied_index() >= Some(placed.settled_index);
         // An operator may destroy a key on the strength of the scan, so it must come from the

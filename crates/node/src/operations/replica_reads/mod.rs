@@ -34,17 +34,17 @@ pub type Reports = BTreeMap<ShardId, ReplicaReport>;
 impl Gateway {
     /// Returns `true` if this node has an up-to-date replica of every shard.
     pub fn stores_everything(&self) -> bool {
-        stores_everything(&self.cluster.membership.get(), self.cluster.view.node())
+        stores_everything(&self.node.membership.get(), self.node.view.node())
     }
 
     /// Returns all shards, including those that are not open yet.
     pub fn all_shards(&self) -> impl Iterator<Item = ShardId> + Clone + use<> {
-        (0..self.groups.shards.count()).map(ShardId)
+        (0..self.node.shards.count()).map(ShardId)
     }
 
     /// Returns `true` if queues may be placed on `shard`.
     pub fn is_shard_open(&self, shard: ShardId) -> bool {
-        self.cluster.membership.get().placement.is_open(shard)
+        self.node.membership.get().placement.is_open(shard)
     }
 
     pub async fn read_all_shards(&self, topic: ReplicaTopic) -> Reports {
@@ -54,9 +54,9 @@ impl Gateway {
 
     /// Reads each shard from its best replica, and from the next one if that fails.
     pub async fn read_shards(&self, topic: ReplicaTopic, queries: Queries) -> Reports {
-        let (membership, view) = (self.cluster.membership.get(), &self.cluster.view);
+        let (membership, view) = (self.node.membership.get(), &self.node.view);
         let health = |node| match view.report(node) {
-            _ if node == view.node() && self.disks.standby.is_on() => Health::Standby,
+            _ if node == view.node() && self.node.disks.standby.is_on() => Health::Standby,
             _ if !view.is_alive(node) => Health::Dead,
             Some(report) if node != view.node() && report.is_standby() => Health::Standby,
             _ => Health::Replicating,
@@ -111,11 +111,11 @@ impl Gateway {
             topic: topic.into(),
             shards: shards.collect(),
         };
-        let response = if node == self.cluster.view.node() {
+        let response = if node == self.node.view.node() {
             self.read_local_replicas(request).await
         } else {
             let rpc = |mut client: Client| async move { client.read_replicas(request).await };
-            self.cluster
+            self.node
                 .leaders
                 .send_on(Lane::Request, node, deadline, rpc)
                 .await
@@ -138,7 +138,7 @@ impl Gateway {
 
     /// Returns the current message counts of one queue, and its shards that did not respond.
     pub async fn messages_of(&self, queue: &QueueInfo) -> (QueueMessages, Vec<ShardId>) {
-        let partitions = queue.partitions(self.cluster.shard_count);
+        let partitions = queue.partitions(self.node.shard_count);
         let queries = Queries::from_iter(partitions.map(|it| (it.shard, vec![queue.id])));
         let mut uncounted = Vec::from_iter(queries.keys().copied());
         let reports = self.read_shards(ReplicaTopic::Backlogs, queries).await;

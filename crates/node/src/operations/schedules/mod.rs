@@ -62,7 +62,8 @@ impl ScheduleStore for Gateway {
             return Ok(None);
         };
         let message = stored_message(found.message.ok_or_else(|| internal(DAMAGED))?);
-        let decrypted = (self.encryptor).decrypt_message(queue, &message, self.request_deadline());
+        let decrypted =
+            (self.node.encryptor).decrypt_message(queue, &message, self.request_deadline());
         match decrypted.await {
             Ok((envelope, _)) => stored_schedule(message.seq, &envelope.body).map(Some),
             Err(DecryptError::KeyUnavailable(error)) => Err(error),
@@ -82,12 +83,12 @@ impl ScheduleStore for Gateway {
             attempt_id: String::new(),
             interrupt: Interrupt::default(),
         };
-        let keys = self.cluster_keys.receipt_handle_keys()?;
+        let keys = self.node.cluster_keys.receipt_handle_keys()?;
         let mut delivery = self.receive(queue, request).await?;
         let messages = std::mem::take(&mut delivery.messages);
         delivery.confirm();
         let schedules = messages.iter().filter_map(|message| {
-            let handle = keys.decode(&message.receipt_handle, || self.groups.meta.wall())?;
+            let handle = keys.decode(&message.receipt_handle, || self.node.meta.wall())?;
             let schedule = stored_schedule(handle.seq, &message.body);
             let log = |error: &_| tracing::error!(%error, "could not run a schedule");
             schedule.inspect_err(log).ok()
@@ -105,7 +106,7 @@ impl ScheduleStore for Gateway {
     }
 
     fn shard_of_group(&self, queue: &QueueInfo) -> Option<ShardId> {
-        Some(queue.partition(0, self.cluster.shard_count)?.shard)
+        Some(queue.partition(0, self.node.shard_count)?.shard)
     }
 
     fn schedule_metrics(&self) -> &ScheduleMetrics {

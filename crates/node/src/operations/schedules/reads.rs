@@ -24,7 +24,7 @@ impl Gateway {
         let (partition, deadline) = (partition_of(queue), self.request_deadline());
         request.partition = Some(partition.into());
         let local = || self.read_names_locally(partition, request.clone(), deadline);
-        let remote = |leader| (self.cluster.leaders).read_names(leader, request.clone(), deadline);
+        let remote = |leader| (self.node.leaders).read_names(leader, request.clone(), deadline);
         let names = self.query_leader(partition, deadline, local, remote);
         Ok(names.await?.messages)
     }

@@ -12,9 +12,9 @@ use squorum_types::{Caller, ShardId};
 
 use super::partition_of;
 use crate::operations::Gateway;
-use crate::operations::publish::Admitted;
+use crate::operations::admission::{Demand, Direct, PlannedCopy, Refusal};
 use crate::operations::send::Prepared;
-use crate::requests::{OperationError, RequestOptions};
+use crate::requests::OperationError;
 
 impl Gateway {
     pub(super) async fn replace_named(
@@ -32,38 +32,36 @@ impl Gateway {
             is_replaceable: !replacement.is_created_by_client,
             ..proto::ReplaceNamed::default()
         };
-        let mut admitted = Admitted::default();
-        if let Some((entry, summary)) = replacement.encode(self.groups.meta.level()) {
-            if replacement.needs_space {
-                self.reserve_space(queue, entry.size_bytes, &mut admitted)
-                    .await?;
-                self.admit_to_disks(shard, queue.id, entry.size_bytes)?;
-            }
-            let key = self.encryptor.message_key(queue).await?;
+        let mut demand = Demand::default();
+        if let Some((entry, summary)) = replacement.encode(self.node.meta.level()) {
+            demand.direct = replacement.needs_space.then_some(Direct {
+                queue,
+                bytes: entry.size_bytes,
+                shard: Some(shard),
+            });
+            let key = self.node.encryptor.message_key(queue).await?;
             let id = self.new_message_id();
             let prepared = Prepared::new(caller, false, 0, id, entry, key.as_deref());
             (command.message, command.summary) = (Some(prepared.message(queue, None)), summary);
         }
         if let Some(payload) = &replacement.payload {
-            let publish = Box::pin(self.payload_command(payload, shard, &mut admitted));
+            let publish = Box::pin(self.payload_command(payload, shard, &mut demand.copies));
             command.publish = Some(publish.await.map_err(ReplaceError::Payload)?);
         }
-        let copies = command
-            .publish
-            .as_ref()
-            .map(|publish| self.admit_copies(publish, shard));
-        let _disks = copies.transpose().map_err(ReplaceError::Payload)?;
-        let terms = RequestOptions {
-            admission: Some(self.admit_to_memory(caller, 1, command.encoded_len())?),
-            fresh: None,
+        (demand.messages, demand.bytes) = (1, command.encoded_len());
+        demand.command = command.publish.as_ref().map(|publish| (publish, shard));
+        let admission = match self.admit(caller, demand).await {
+            Ok(admission) => admission,
+            Err(Refusal::Copies(error)) => return Err(ReplaceError::Payload(error)),
+            Err(Refusal::Request(error)) => return Err(error.into()),
         };
         let build = |queue: &QueueInfo| {
-            Operation::ReplaceNamed(Box::new(proto::ReplaceNamed {
+            admission.proposal(Operation::ReplaceNamed(Box::new(proto::ReplaceNamed {
                 version: queue.version,
                 ..command.clone()
-            }))
+            })))
         };
-        match self.execute(queue, partition, terms, build).await {
+        match self.execute(queue, partition, build).await {
             Ok(_) => {}
             Err(OperationError::Rejected(RejectionReason::NameConflict)) => {
                 return Err(ReplaceError::Conflict);
@@ -77,16 +75,16 @@ impl Gateway {
     }
 
     /// Builds the part of the command that enqueues a payload. `shard` is the shard of the schedule.
-    async fn payload_command(
+    async fn payload_command<'a>(
         &self,
-        payload: &Payload,
+        payload: &'a Payload,
         shard: ShardId,
-        admitted: &mut Admitted,
+        copies: &mut Vec<PlannedCopy<'a>>,
     ) -> Result<proto::Publish, ServiceError> {
         match payload {
-            Payload::Publish(publish) => self.publish_command(publish, shard, admitted).await,
+            Payload::Publish(publish) => self.publish_command(publish, shard, copies).await,
             Payload::Send(caller, queue, entry) => {
-                let publication = self.direct_send(caller, queue, entry.clone(), shard, admitted);
+                let publication = self.direct_send(caller, queue, entry.clone(), shard, copies);
                 Ok(proto::Publish {
                     publications: vec![publication.await?],
                     ..proto::Publish::default()
@@ -96,26 +94,29 @@ impl Gateway {
     }
 
     /// Addresses an ordinary message to a queue, like a publication with a single recipient.
-    async fn direct_send(
+    async fn direct_send<'a>(
         &self,
         caller: &Caller,
-        queue: &QueueInfo,
+        queue: &'a QueueInfo,
         entry: SendEntry,
         shard: ShardId,
-        admitted: &mut Admitted,
+        copies: &mut Vec<PlannedCopy<'a>>,
     ) -> Result<proto::Publication, ServiceError> {
         let (id, fifo) = (self.new_message_id(), queue.attributes.is_fifo());
-        self.check_not_full(queue).await?;
         let partition = self.partition_for_copy(queue, id, &entry.group_id, shard)?;
-        self.prepare_copy(queue, partition, entry.size_bytes, shard, admitted)
-            .await?;
-        let key = self.encryptor.message_key(queue).await?;
+        copies.push(PlannedCopy {
+            queue,
+            bytes: entry.size_bytes,
+            shard: partition.shard,
+            is_dead_letter: false,
+        });
+        let key = self.node.encryptor.message_key(queue).await?;
         let prepared = Prepared::new(caller, fifo, 0, id, entry, key.as_deref());
-        if let Err(error) = prepared.check(queue, self.groups.meta.wall()) {
+        if let Err(error) = prepared.check(queue, self.node.meta.wall()) {
             let reason = error.to_string();
             return Err(ServiceError::Unsupported { reason });
         }
-        let digest_key = (self.cluster_keys).deduplication_key(queue.deduplication_key)?;
+        let digest_key = (self.node.cluster_keys).deduplication_key(queue.deduplication_key)?;
         let message = prepared.message(queue, digest_key.as_deref());
         let recipient = proto::Recipient {
             partition: Some(partition.id.into()),
@@ -145,7 +146,7 @@ impl Gateway {
         match payload {
             Payload::Send(sender, queue, entry) => {
                 let sizes = [entry.size_bytes].into_iter();
-                self.activity.traffic.sent(queue, sender, sizes);
+                self.node.traffic.sent(queue, sender, sizes);
             }
             Payload::Publish(publish) => {
                 (publish.publications.iter()).for_each(|it| self.count_copies(caller, it));

@@ -12,15 +12,18 @@ use squorum_meta::QueueKey;
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
+use squorum_types::limits::RECEIVE_MESSAGES;
 use squorum_types::service::{MessageError, QueueInfo, SendEntry, SentMessage, ServiceError};
-use squorum_types::{Caller, MessageId, PartitionId, QueueId, ShardId};
+use squorum_types::{Caller, MessageId, PartitionId, QueueId};
 
 pub(super) use self::prepared::Prepared;
+use super::admission::{Admission, Demand, Direct};
 use super::execute::message_error;
 use crate::encryption::MessageKey;
 use crate::error::internal;
 use crate::operations::Gateway;
-use crate::requests::{Admission, RequestOptions, unexpected};
+use crate::requests::unexpected;
+use crate::shards::{Proposal, ShardHandle, SharedEntry};
 
 /// The lowest FIFO sequence number. It is chosen so that sequence numbers have 20 digits and fall
 /// in the same range as those from SQS.
@@ -51,69 +54,43 @@ impl Gateway {
         queue: &Arc<QueueInfo>,
         entries: Vec<SendEntry>,
     ) -> Result<Results, ServiceError> {
-        let mut queue = Arc::clone(queue);
-        let bytes = entries.iter().map(|e| e.body.len() + e.attributes.len());
-        let bytes = bytes.sum();
-        let _reservation = self
-            .quotas
-            .reserve(&self.groups.store, &queue.account, bytes)
-            .await?;
-        let admission = self.admit_to_memory(caller, entries.len(), bytes)?;
+        let sizes = entries.iter().map(|it| it.body.len() + it.attributes.len());
+        let (bytes, shard) = (sizes.sum(), None);
+        let demand = Demand {
+            messages: entries.len(),
+            bytes,
+            direct: Some(Direct {
+                queue,
+                bytes,
+                shard,
+            }),
+            ..Demand::default()
+        };
+        let admission = self.admit(caller, demand).await?;
         let mut results: Results = vec![Err(MessageError::Unavailable); entries.len()];
-        let key = self.encryptor.message_key(&queue).await?;
-        let mut prepared = self.prepare(caller, &queue, entries, key.as_deref(), &mut results);
-        // If the queue was deleted and recreated during the request, retry once with the new queue
-        // of the same name.
-        for attempt in 0.. {
-            let failed = self
-                .send_prepared(&queue, &admission, &prepared, &mut results)
-                .await;
-            match failed {
+        let key = self.node.encryptor.message_key(queue).await?;
+        let mut prepared = self.prepare(caller, queue, entries, key.as_deref(), &mut results);
+        let mut queue = Arc::clone(queue);
+        for attempt in 0..=REFUSED_ATTEMPTS_MAX {
+            let sent = self.send_prepared(&queue, &admission, &prepared, &mut results);
+            match sent.await {
                 Some(ServiceError::QueueDoesNotExist) if attempt == 0 => {
-                    // Catch up with the leader first, because the local replica may not contain the
-                    // new queue yet.
-                    Box::pin(self.groups.meta.confirm()).await?;
-                    let found = self.groups.meta.find(&QueueKey::from_info(&queue)).await?;
-                    if found.id == queue.id
-                        || found.attributes.is_fifo() != queue.attributes.is_fifo()
-                    {
-                        return Err(ServiceError::QueueDoesNotExist);
-                    }
-                    queue = found;
+                    queue = Box::pin(self.recreated(&queue)).await?;
                     prepared.retain(|message| results[message.position].is_err());
+                    continue;
                 }
                 // Fail the whole request only if no message was sent. Otherwise the error is
                 // reported for each affected message.
                 Some(error) if results.iter().all(Result::is_err) => return Err(error),
-                _ => break,
+                _ => prepared.retain(|message| is_refused(&results[message.position])),
             }
-        }
-        if results.iter().any(is_refused) {
-            return Box::pin(self.retry_refused(queue.id, &admission, prepared, results)).await;
-        }
-        Ok(results)
-    }
-
-    /// Sends the messages again that a partition had no space for.
-    async fn retry_refused(
-        &self,
-        queue: QueueId,
-        admission: &Admission,
-        mut prepared: Vec<Prepared>,
-        mut results: Results,
-    ) -> Result<Results, ServiceError> {
-        for _ in 0..REFUSED_ATTEMPTS_MAX {
-            prepared.retain(|message| is_refused(&results[message.position]));
-            let current = self.groups.meta.queue(queue).ok().flatten();
-            let Some(queue) = current.filter(|_| !prepared.is_empty()) else {
-                break;
-            };
-            if self.space_in(&queue).await == Some(0) {
+            if prepared.is_empty() || attempt == REFUSED_ATTEMPTS_MAX {
                 break;
             }
-            tokio::time::sleep(self.time_limits().scale(REFUSED_PAUSE)).await;
-            self.send_prepared(&queue, admission, &prepared, &mut results)
-                .await;
+            match Box::pin(self.await_space(queue.id)).await {
+                Some(current) => queue = current,
+                None => break,
+            }
         }
         match results.first() {
             // SDKs retry a request that was throttled, but not the entries of a batch.
@@ -127,38 +104,31 @@ impl Gateway {
         }
     }
 
-    pub(super) fn admit_to_disks(
-        &self,
-        shard: ShardId,
-        queue: QueueId,
-        bytes: usize,
-    ) -> Result<(), ServiceError> {
-        let admitted = self.disks.admit(shard, queue, bytes as u64);
-        admitted.inspect_err(|error| self.record_disk_rejection(error))
+    /// Returns the queue of the same name and type that has replaced a deleted one.
+    async fn recreated(&self, deleted: &QueueInfo) -> Result<Arc<QueueInfo>, ServiceError> {
+        // The local replica may not contain the new queue yet.
+        self.node.meta.confirm().await?;
+        let found = self.node.meta.find(&QueueKey::from_info(deleted)).await?;
+        if found.id == deleted.id || found.attributes.is_fifo() != deleted.attributes.is_fifo() {
+            return Err(ServiceError::QueueDoesNotExist);
+        }
+        Ok(found)
     }
 
-    pub(super) fn record_disk_rejection(&self, error: &ServiceError) {
-        self.activity.metrics.sends_rejected_by_disk.increment();
-        self.disks.record_rejection(error);
-    }
-
-    pub(super) fn admit_to_memory(
-        &self,
-        caller: &Caller,
-        messages: usize,
-        bytes: usize,
-    ) -> Result<Admission, ServiceError> {
-        let pool = &self.limits.send_kibibytes;
-        let share = pool.try_acquire(caller.claimant(), bytes / 1024 + messages);
-        share.map(Arc::new).ok_or_else(|| {
-            self.activity.metrics.sends_rejected.increment();
-            ServiceError::Throttled
-        })
+    /// Gives a partition that has refused a message time to get more space. Returns the current
+    /// version of the queue, or `None` if the whole queue is full or has been deleted.
+    async fn await_space(&self, queue: QueueId) -> Option<Arc<QueueInfo>> {
+        let queue = self.node.meta.queue(queue).ok()??;
+        if self.space_in(&queue).await == Some(0) {
+            return None;
+        }
+        tokio::time::sleep(self.time_limits().scale(REFUSED_PAUSE)).await;
+        Some(queue)
     }
 
     pub(super) fn new_message_id(&self) -> MessageId {
         let mut random = [0; 16];
-        self.entropy.fill(&mut random);
+        self.node.entropy.fill(&mut random);
         MessageId::from_random(random)
     }
 
@@ -172,7 +142,7 @@ impl Gateway {
         key: Option<&MessageKey>,
         results: &mut Results,
     ) -> Vec<Prepared> {
-        let now = self.groups.meta.wall();
+        let now = self.node.meta.wall();
         let fifo = queue.attributes.is_fifo();
         let mut prepared = Vec::with_capacity(entries.len());
         for (position, entry) in entries.into_iter().enumerate() {
@@ -244,31 +214,31 @@ impl Gateway {
         partition: PartitionId,
         prepared: &[&Prepared],
     ) -> Result<Results, ServiceError> {
-        let now = self.groups.meta.wall();
+        let now = self.node.meta.wall();
         let bytes = prepared.iter().map(|message| message.size_bytes).sum();
         let shard = self.shard_of(queue, partition)?;
-        self.admit_to_disks(shard.id, queue.id, bytes)?;
-        self.groups.work.purge_first(queue.id, shard.id).await?;
+        self.admit_to_shard(queue, shard.id, bytes).await?;
         let _pending = shard.sends.enter(prepared.len(), bytes);
         let key = self
+            .node
             .cluster_keys
             .deduplication_key(queue.deduplication_key)?;
         let build = |queue: &QueueInfo| {
             let accepted = prepared.iter();
             let accepted = accepted.filter(|message| message.check(queue, now).is_ok());
-            Operation::Send(proto::Send {
+            let send = proto::Send {
                 partition: Some(partition.into()),
                 version: queue.version,
                 messages: accepted
                     .map(|message| message.message(queue, key.as_deref()))
                     .collect(),
-            })
+            };
+            Proposal {
+                shared_entry: self.claim_polls(queue, shard, partition, &send),
+                ..admission.proposal(Operation::Send(send))
+            }
         };
-        let terms = RequestOptions {
-            admission: Some(Arc::clone(admission)),
-            fresh: None,
-        };
-        let (applied, queue) = self.execute(queue, partition, terms, build).await?;
+        let (applied, queue) = self.execute(queue, partition, build).await?;
         let Kind::Sent(sent) = applied.kind else {
             return Err(unexpected(&applied.kind));
         };
@@ -297,6 +267,29 @@ impl Gateway {
             None => Ok(results),
             Some(_) => Err(result_count_mismatch()),
         }
+    }
+
+    /// Claims the waiting polls that can receive the messages of `send` in the same log entry.
+    fn claim_polls(
+        &self,
+        queue: &QueueInfo,
+        shard: &ShardHandle,
+        partition: PartitionId,
+        send: &proto::Send,
+    ) -> SharedEntry {
+        let received_max = send.messages.len() as u64 + RECEIVE_MESSAGES.end().unsigned_abs();
+        let may_claim = shard.has_waiters(partition)
+            && shard.has_leader()
+            && (queue.controls.paused_until).is_none_or(|until| until <= self.node.meta.wall())
+            && !queue.controls.limits.is_any()
+            && self.in_flight_capacity(queue) >= received_max;
+        if !may_claim {
+            return SharedEntry::None;
+        }
+        let messages = send.messages.iter();
+        let visible = messages.filter(|it| it.delay_ms == 0 && it.deliver_at_ms == 0);
+        let readiness = shard.readiness(partition);
+        SharedEntry::WithReceives(readiness.claim_waiters(partition, send.version, visible.count()))
     }
 }
 

@@ -8,7 +8,7 @@ use squorum_types::service::QueueInfo;
 
 use crate::operations::Gateway;
 use crate::operations::controls::first_partition;
-use crate::operations::poll_order::Distance;
+use crate::operations::receive::Distance;
 use crate::routing;
 
 /// A smaller saving never justifies the looser order, however fast the machines are.
@@ -38,13 +38,13 @@ impl Gateway {
         }
         let has_space = |partition: &PartitionId| {
             let shard = self.shard_of(queue, *partition);
-            shard.is_ok_and(|shard| self.disks.has_space_for(shard.id, queue.id))
+            shard.is_ok_and(|shard| self.node.disks.has_space_for(shard.id, queue.id))
         };
         let has_capacity = |partition: &PartitionId| {
             let shard = self.shard_of(queue, *partition);
             shard.is_ok_and(|shard| shard.has_leader() && shard.sends.has_capacity())
         };
-        let next_turn = || self.dispatch.rotation.fetch_add(1, Ordering::Relaxed);
+        let next_turn = || self.rotation.fetch_add(1, Ordering::Relaxed);
         let active = usize::from(queue.active_partitions());
         let first = match active {
             1 => 0,
@@ -96,7 +96,7 @@ impl Gateway {
         is_usable: impl Fn(&PartitionId) -> bool,
     ) -> Option<PartitionId> {
         let shard = self.shard_of(queue, usual).ok()?;
-        let (wire, work) = (shard.wire_to_leader(), self.groups.shards.delays().work());
+        let (wire, work) = (shard.wire_to_leader(), self.node.shards.delays().work());
         let is_bypassed = shard.is_bypassed.load(Ordering::Relaxed);
         let mut nearer = None;
         if is_worth_saving(wire, work, is_bypassed) {
@@ -117,7 +117,7 @@ impl Gateway {
         queue: &QueueInfo,
         is_usable: impl Fn(&PartitionId) -> bool,
     ) -> Option<(Duration, PartitionId)> {
-        let membership = self.cluster.membership.get();
+        let membership = self.node.membership.get();
         // With more nodes than copies, a backlog belongs on the partitions that are active for it.
         let spreads_storage = !membership.is_fully_replicated();
         let usable = routing::partitions(queue).filter(is_usable);

@@ -138,7 +138,7 @@ impl Server {
         if now < self.refresh_at {
             return Some(Vec::new());
         }
-        if !self.replica.group.can_serve_locally() || self.replica.is_stopping() {
+        if !self.replica.group.can_serve_locally() || self.replica.tasks.is_stopping() {
             return None;
         }
         self.refresh_at = now + REFRESH_INTERVAL;

@@ -21,9 +21,27 @@ use crate::restore_fence::RestoreFence;
 /// Delay before an operation fails during a restore. It keeps workers from retrying in a busy loop.
 const RESTORING_PAUSE: Duration = Duration::from_millis(200);
 
-/// Specifies which other operations must be in the same log entry as an operation.
+/// An operation, and the way in which the session proposes it.
 #[derive(Debug)]
-pub(crate) enum Sharing {
+pub struct Proposal {
+    pub(crate) operation: Operation,
+    pub(crate) options: RequestOptions,
+    pub(crate) shared_entry: SharedEntry,
+}
+
+impl From<Operation> for Proposal {
+    fn from(operation: Operation) -> Proposal {
+        Proposal {
+            operation,
+            options: RequestOptions::default(),
+            shared_entry: SharedEntry::None,
+        }
+    }
+}
+
+/// Specifies which other operations must be in the same log entry as an operation. See ADR 29.
+#[derive(Debug)]
+pub(crate) enum SharedEntry {
     None,
     /// These receives are executed after the operation.
     WithReceives(Vec<(Receive, oneshot::Sender<Reply>)>),
@@ -70,17 +88,12 @@ impl SessionHandle {
     ///
     /// Dropping the future does not cancel the operation. However, a receive is undone if the future
     /// is dropped or fails.
-    pub async fn propose(&self, operation: Operation) -> Reply {
-        self.propose_with(operation, RequestOptions::default(), Sharing::None)
-            .await
-    }
-
-    pub(crate) async fn propose_with(
-        &self,
-        operation: Operation,
-        terms: RequestOptions,
-        sharing: Sharing,
-    ) -> Reply {
+    pub async fn propose(&self, proposal: impl Into<Proposal>) -> Reply {
+        let Proposal {
+            operation,
+            options,
+            shared_entry,
+        } = proposal.into();
         let restore_number = match (self.fence.number(), &operation) {
             (Ok(number), _) => number,
             (Err(_), Operation::Restore(_) | Operation::RaiseFeatureLevel(_)) => 0,
@@ -91,13 +104,13 @@ impl SessionHandle {
         };
         let (reply, response) = oneshot::channel();
         let mut request = Request {
-            terms,
+            options,
             ..Request::new(operation, restore_number, reply)
         };
         let mut timer = None;
-        match sharing {
-            Sharing::None => self.enqueue(request).await,
-            Sharing::WithReceives(receives) => {
+        match shared_entry {
+            SharedEntry::None => self.enqueue(request).await,
+            SharedEntry::WithReceives(receives) => {
                 request
                     .companions
                     .extend(receives.into_iter().map(|(receive, reply)| {
@@ -105,7 +118,7 @@ impl SessionHandle {
                     }));
                 self.enqueue(request).await;
             }
-            Sharing::WithNextSend => timer = Box::pin(self.hold(request)).await,
+            SharedEntry::WithNextSend => timer = Box::pin(self.hold(request)).await,
         }
         let reply = response.await.unwrap_or_else(|_| stopping());
         if let Some(timer) = timer {
@@ -187,8 +200,10 @@ mod tests {
         };
         for _ in 0..3 {
             let delete = Operation::Delete(Delete::default());
-            let reply =
-                handle.propose_with(delete, RequestOptions::default(), Sharing::WithNextSend);
+            let reply = handle.propose(Proposal {
+                shared_entry: SharedEntry::WithNextSend,
+                ..delete.into()
+            });
             assert!(reply.now_or_never().is_none());
         }
         assert!(queues.ordinary.is_empty());

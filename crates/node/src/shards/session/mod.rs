@@ -19,13 +19,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use squorum_cluster::stopped;
 use squorum_proto::gateway::FreshReceive;
 use squorum_types::Entropy;
-use tokio::sync::{mpsc, watch};
+use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-pub(crate) use self::handle::Sharing;
+pub use self::handle::Proposal;
+pub(crate) use self::handle::SharedEntry;
 pub use self::handle::{Pacing, SessionHandle};
 use self::held::HeldRequests;
 use self::notifier::QueueNotifier;
@@ -74,8 +74,7 @@ enum SessionState {
     Open,
 }
 
-/// The task that runs this node's session with one shard. It runs until shutdown or until all of
-/// its handles are dropped.
+/// The task that runs this node's session with one shard.
 pub(crate) struct GatewaySession {
     route: Route,
     entropy: Arc<dyn Entropy>,
@@ -136,7 +135,7 @@ impl GatewaySession {
         (session, handle)
     }
 
-    pub(crate) async fn run(mut self, mut shutdown: watch::Receiver<bool>) {
+    pub(crate) async fn run(mut self) {
         let mut pipelines = Pipelines::default();
         loop {
             while self.may_submit()
@@ -173,7 +172,6 @@ impl GatewaySession {
                 }
                 () = self.notifier.notified(), if pace != Pace::Now => None,
                 () = pace.elapsed() => None,
-                () = stopped(&mut shutdown) => return,
             };
             if let Some(numbered) = numbered {
                 self.submit(numbered, &mut pipelines);
@@ -251,7 +249,7 @@ impl GatewaySession {
         };
         let commands = (0..).zip(&numbered.commands);
         let fresh = commands.filter_map(|(position, command)| {
-            let partition = Some(command.terms.fresh?.into());
+            let partition = Some(command.options.skip_if_empty?.into());
             Some(FreshReceive {
                 position,
                 partition,

@@ -32,7 +32,7 @@ pub(super) struct NumberedCommand {
     /// Whether the command came with another request instead of being queued itself.
     pub(super) is_companion: bool,
     pub(super) reply: Option<oneshot::Sender<Reply>>,
-    pub(super) terms: RequestOptions,
+    pub(super) options: RequestOptions,
     /// If this command undoes a receive, this field keeps the receive's sequence number open until
     /// the command completes.
     pub(super) released: Option<PendingRelease>,
@@ -152,7 +152,7 @@ impl GatewaySession {
             is_receive,
             is_companion: false,
             reply: None,
-            terms: RequestOptions::default(),
+            options: RequestOptions::default(),
             released: None,
         }
     }
@@ -179,7 +179,7 @@ impl GatewaySession {
         }
         Some(NumberedCommand {
             reply: Some(request.reply),
-            terms: request.terms,
+            options: request.options,
             ..self.numbered(request.operation, request.restore_number)
         })
     }
@@ -208,7 +208,7 @@ impl GatewaySession {
             let (operation, restore_number) = decode(&command.command);
             NumberedCommand {
                 reply: command.reply,
-                terms: command.terms,
+                options: command.options,
                 ..self.numbered(operation, restore_number)
             }
         }));

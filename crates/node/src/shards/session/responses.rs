@@ -167,7 +167,7 @@ impl GatewaySession {
         {
             // The leader normally skips a receive if its partition is empty. Prevent that here,
             // because this receive has already been applied and we need its recorded outcome.
-            command.terms.fresh = None;
+            command.options.skip_if_empty = None;
             return Some(command);
         }
         let number = command.number;

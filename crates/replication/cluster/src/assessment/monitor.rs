@@ -7,7 +7,6 @@ use std::time::Duration;
 use squorum_consensus::RaftTransport;
 use squorum_log::Log;
 use squorum_status::Standing;
-use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
 use super::cost::{SAMPLES, Window, highest_median};
@@ -15,7 +14,7 @@ use super::links::{CutLinks, Topology};
 use super::standing::{Assessor, Measurement};
 use crate::fitness::{Cost, Fitness};
 use crate::view::POLL_INTERVAL;
-use crate::{ClusterView, ReportSource, stopped};
+use crate::{ClusterView, ReportSource};
 
 /// Interval at which a pending sync is checked. Faster syncs count as taking no time.
 const SYNC_CHECK_INTERVAL: Duration = Duration::from_millis(25);
@@ -28,14 +27,7 @@ pub struct FitnessMonitor {
 }
 
 impl FitnessMonitor {
-    pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        tokio::select! {
-            () = self.monitor() => {}
-            () = stopped(&mut shutdown) => {}
-        }
-    }
-
-    async fn monitor(&self) {
+    pub async fn run(self) {
         let limits = self.view.limits();
         let (mut window, mut links) = (Window::default(), CutLinks::default());
         let (mut assessor, mut sync) = (Assessor::new(limits), SyncProbe::default());

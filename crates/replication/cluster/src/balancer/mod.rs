@@ -22,12 +22,10 @@ use squorum_consensus::TransferError;
 use squorum_meta::plan::{self, Transfer};
 use squorum_status::Standing;
 use squorum_types::{GroupId, NodeId};
-use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use self::steadiness::Steadiness;
 use super::{ClusterClock, ClusterView, MembershipWatch};
-use crate::stopped;
 
 const INTERVAL: Duration = Duration::from_millis(500);
 /// Delay before the balancer retries a group whose leadership transfer failed.
@@ -66,14 +64,6 @@ pub struct Balancer<L> {
 }
 
 impl<L: Leaderships> Balancer<L> {
-    pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        tokio::select! {
-            () = self.balance() => {}
-            // Shutting down does not abort a transfer that has already started.
-            () = stopped(&mut shutdown) => {}
-        }
-    }
-
     /// Returns the members that are eligible to lead groups.
     fn members(&self) -> Vec<NodeId> {
         let members = plan::leaders(&self.membership.get());
@@ -92,7 +82,7 @@ impl<L: Leaderships> Balancer<L> {
         }
     }
 
-    async fn balance(&self) {
+    pub async fn run(self) {
         let mut steadiness = Steadiness::default();
         let mut paused: BTreeMap<GroupId, Instant> = BTreeMap::new();
         let mut led_since: BTreeMap<GroupId, Instant> = BTreeMap::new();

@@ -65,12 +65,12 @@ impl Groups {
     }
 }
 
-fn start(groups: &Groups) -> (ClusterView, watch::Sender<bool>) {
+fn start(groups: &Groups) -> ClusterView {
     start_with_clocks(groups, [0, 0, 0])
 }
 
 /// Starts a balancer. `ahead_ms` contains the offset of each member's wall clock.
-fn start_with_clocks(groups: &Groups, ahead_ms: [u64; 3]) -> (ClusterView, watch::Sender<bool>) {
+fn start_with_clocks(groups: &Groups, ahead_ms: [u64; 3]) -> ClusterView {
     let membership = membership_of(1..=3);
     let view = ClusterView::new(NodeId(1), &membership, Default::default());
     let clock = |ahead_ms| TestClock {
@@ -87,9 +87,8 @@ fn start_with_clocks(groups: &Groups, ahead_ms: [u64; 3]) -> (ClusterView, watch
         clocks,
         leaderships: groups.clone(),
     };
-    let (stop, shutdown) = watch::channel(false);
-    tokio::spawn(balancer.run(shutdown));
-    (view, stop)
+    tokio::spawn(balancer.run());
+    view
 }
 
 /// Advances time while the given nodes respond to gossip.
@@ -140,7 +139,7 @@ async fn advance_with_standings(
 #[tokio::test(start_paused = true)]
 async fn leaderships_are_transferred_one_at_a_time() {
     let groups = Groups::default();
-    let (view, _stop) = start(&groups);
+    let view = start(&groups);
     advance(&view, &[2, 3], STEADY_MS_MIN).await;
     assert_eq!(groups.transferred(), []);
     advance(&view, &[2, 3], 30_000).await;
@@ -153,13 +152,13 @@ async fn leaderships_are_transferred_one_at_a_time() {
 async fn a_member_with_a_wrong_clock_leads_only_as_a_last_resort() {
     const HOUR_MS: u64 = 3_600_000;
     let groups = Groups::default();
-    let (view, _stop) = start_with_clocks(&groups, [HOUR_MS, 0, 0]);
+    let view = start_with_clocks(&groups, [HOUR_MS, 0, 0]);
     advance(&view, &[], 30_000).await;
     assert_eq!(groups.transferred(), []);
     advance(&view, &[2, 3], 30_000).await;
     assert_eq!(groups.transferred(), [(0, 2), (1, 3), (2, 2), (3, 3)]);
     let groups = Groups::default();
-    let (view, _stop) = start_with_clocks(&groups, [0, HOUR_MS, 0]);
+    let view = start_with_clocks(&groups, [0, HOUR_MS, 0]);
     advance(&view, &[2, 3], 30_000).await;
     assert_eq!(groups.transferred(), [(1, 3), (3, 3)]);
 }
@@ -167,7 +166,7 @@ async fn a_member_with_a_wrong_clock_leads_only_as_a_last_resort() {
 #[tokio::test(start_paused = true)]
 async fn an_outage_or_lag_resets_the_steady_time() {
     let groups = Groups::default();
-    let (view, _stop) = start(&groups);
+    let view = start(&groups);
     advance(&view, &[2, 3], 4_000).await;
     // Node 2 briefly stops responding, and node 3 falls behind.
     advance_with_reports(&view, &[(3, APPLIED - 1)], 2_000).await;
@@ -180,7 +179,7 @@ async fn an_outage_or_lag_resets_the_steady_time() {
 #[tokio::test(start_paused = true)]
 async fn a_member_that_lags_in_another_group_gets_no_leadership() {
     let groups = Groups::default();
-    let (view, _stop) = start(&groups);
+    let view = start(&groups);
     advance_with_reports(&view, &[(2, APPLIED - 1), (3, APPLIED)], 30_000).await;
     assert_eq!(groups.transferred(), [(2, 3)]);
     advance(&view, &[2, 3], STEADY_MS_MIN + 3_000).await;
@@ -198,7 +197,7 @@ async fn only_an_eligible_member_gets_leaderships() {
         Standing::Slow,
     ] {
         let groups = Groups::default();
-        let (view, _stop) = start(&groups);
+        let view = start(&groups);
         let standings = |node| {
             if node == 2 {
                 standing
@@ -217,7 +216,7 @@ async fn only_an_eligible_member_gets_leaderships() {
 async fn a_failed_transfer_pauses_only_its_own_group() {
     let groups = Groups::default();
     groups.inner.lock().fails = Some(GroupId(1));
-    let (view, _stop) = start(&groups);
+    let view = start(&groups);
     advance(&view, &[2, 3], STEADY_MS_MIN + 5_000).await;
     assert_eq!(groups.transferred(), [(2, 3)]);
     assert_eq!(groups.inner.lock().attempts.len(), 2);
@@ -231,14 +230,4 @@ async fn a_failed_transfer_pauses_only_its_own_group() {
         .filter(|(_, transfer)| transfer.group == GroupId(1));
     let tries: Vec<_> = tries.map(|(at, _)| *at).collect();
     assert!(tries[1] - tries[0] >= PAUSE_AFTER_FAILURE);
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_stopped_balancer_transfers_nothing() {
-    let groups = Groups::default();
-    let (view, stop) = start(&groups);
-    advance(&view, &[2, 3], 1_000).await;
-    stop.send_replace(true);
-    advance(&view, &[2, 3], 30_000).await;
-    assert_eq!(groups.transferred(), []);
 }

@@ -24,7 +24,6 @@ use squorum_peer::{Connection, Lane, MESSAGE_BYTES_MAX, Peers};
 use squorum_proto::cluster as proto;
 use squorum_proto::cluster::members_server::MembersServer;
 use squorum_types::{NodeId, Timestamp};
-use tokio::sync::watch;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 pub(crate) use self::exchange::{GossipError, request_report};
@@ -36,7 +35,6 @@ use super::clocks::ClusterClock;
 use super::incarnations::{Admission, Incarnations};
 use super::report::Reporter;
 use super::view::{ClockOffset, ClusterView, POLL_INTERVAL, Pace};
-use crate::stopped;
 
 /// With sparse gossip, a connection is closed once it has been unused for this long.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -69,15 +67,10 @@ impl Gossip {
         MembersServer::new(service).max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
 
-    /// Runs until `shutdown` is signaled.
     #[inline(never)]
-    pub fn run(self, mut shutdown: watch::Receiver<bool>) -> BoxFuture<'static, ()> {
+    pub fn run(self) -> BoxFuture<'static, ()> {
         Box::pin(async move {
-            tokio::select! {
-                () = self.poll_all_members() => {}
-                () = self.publish_liveness() => {}
-                () = stopped(&mut shutdown) => {}
-            }
+            futures::join!(self.poll_all_members(), self.publish_liveness());
         })
     }
 

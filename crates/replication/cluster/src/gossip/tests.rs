@@ -112,7 +112,6 @@ struct Node {
     peers: Peers,
     incarnations: Incarnations,
     gossip: JoinHandle<()>,
-    stop: watch::Sender<bool>,
     _server: ServerHandle,
 }
 
@@ -200,14 +199,12 @@ fn start_with_disk(
         incarnations: incarnations.clone(),
         seeds: Seeds::new(NODES.map(address).iter().chain([&"new:1".to_owned()])),
     };
-    let (stop, stopped) = watch::channel(false);
     Node {
         view,
         reporter,
         peers,
         incarnations,
-        gossip: tokio::spawn(gossip.run(stopped)),
-        stop,
+        gossip: tokio::spawn(gossip.run()),
         _server: server,
     }
 }
@@ -244,9 +241,6 @@ async fn members_receive_each_others_reports() {
         let error_ms = (offset.offset_ms - offset_ms).unsigned_abs();
         assert!(error_ms <= offset.uncertainty_ms, "{offset:?}");
     }
-    let [first, ..] = nodes;
-    first.stop.send_replace(true);
-    first.gossip.await.unwrap();
 }
 
 #[tokio::test(start_paused = true)]

@@ -2,11 +2,11 @@ use std::time::Duration;
 
 use squorum_consensus::ApplyOn;
 use squorum_store::{StateStore, Store, StoreError};
-use tokio::sync::watch;
+use tokio::time::timeout;
 
 use super::Incarnations;
 use super::notes::write_notes;
-use crate::stopped;
+use crate::tasks::{Tasks, warn_on_error};
 
 /// Interval between checks for newly acknowledged entries.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -24,20 +24,16 @@ pub struct NotesWriter {
 }
 
 impl NotesWriter {
-    /// Runs until `shutdown` is signaled, and then saves the latest changes.
-    pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
+    /// Runs until `tasks` is stopping, and then saves the latest changes.
+    pub async fn run(self, tasks: Tasks) {
         let mut admissions = self.incarnations.members.watch_admissions();
         let mut written = self.incarnations.notes();
         let mut is_stopping = false;
         while !is_stopping {
-            let has_admitted = tokio::select! {
-                _ = admissions.changed() => true,
-                () = tokio::time::sleep(INTERVAL) => false,
-                () = stopped(&mut shutdown) => {
-                    is_stopping = true;
-                    false
-                }
-            };
+            let admitted = tasks.unless_stopping(timeout(INTERVAL, admissions.changed()));
+            let admitted = admitted.await;
+            is_stopping = admitted.is_none();
+            let has_admitted = matches!(admitted, Some(Ok(_)));
             let notes = self.incarnations.notes();
             if notes == written {
                 continue;
@@ -47,14 +43,10 @@ impl NotesWriter {
                 write_notes(&store, &to_write)?;
                 if has_admitted { store.flush() } else { Ok(()) }
             };
-            match self.apply_on.run(write).await {
-                Ok(()) => written = notes,
-                // We only need to log this error. Store failures are detected elsewhere and shut
-                // down the node.
-                Err(error) => {
-                    tracing::warn!(%error, "could not save the information that is used to verify the identity of \
-                         other members")
-                }
+            // Store failures are detected elsewhere and shut down the node.
+            let what = "could not save the incarnations of the other members";
+            if warn_on_error(what, self.apply_on.run(write).await).is_some() {
+                written = notes;
             }
         }
     }

@@ -105,7 +105,7 @@ pub(super) async fn serve(node: Arc<ManagedNode>, call: Call) {
             queue,
             has_computed_shards: true,
             respond: to,
-        } => respond(to, create_with_computed_shards(gateway, *queue)).await,
+        } => respond(to, create_with_computed_shards(&node, *queue)).await,
         Call::Create {
             queue, respond: to, ..
         } => {
@@ -256,7 +256,7 @@ pub(super) async fn serve(node: Arc<ManagedNode>, call: Call) {
 
 /// Proposes the command with which a cluster without a replication factor created its queues.
 async fn create_with_computed_shards(
-    gateway: &Gateway,
+    node: &ManagedNode,
     queue: QueuePlan,
 ) -> Result<(), ServiceError> {
     let QueueArn {
@@ -287,7 +287,7 @@ async fn create_with_computed_shards(
         deduplication_key: 0,
     };
     let create = Command::CreateQueue(Box::new(create));
-    match gateway.groups.meta.propose(&create).await? {
+    match node.meta.propose(&create).await? {
         Outcome::CreateQueue(CreateQueueOutcome::Created(_)) => Ok(()),
         other => Err(unexpected_outcome(&other)),
     }

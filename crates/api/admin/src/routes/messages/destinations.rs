@@ -7,6 +7,7 @@ use axum::http::StatusCode;
 use squorum_admin_api::message_actions::MessageOutcome;
 use squorum_aws::authorize_redelivery;
 use squorum_management::{DeadLetterSource, ManagedNode, MessageAddress};
+use squorum_node::operations::RedriveRoom;
 use squorum_pipeline::{AccessError, Call};
 use squorum_proto::topic::Subscription;
 use squorum_topics::{SubscriptionArn, delivery_queue};
@@ -147,13 +148,14 @@ impl Destinations<'_> {
     }
 
     async fn check_space(&self, queue: Arc<QueueInfo>) -> Destination {
-        let inspector = &self.node.inspector;
-        let reason = if !inspector.has_quota_for_redrive(self.source, &queue) {
-            format!("Account {} has reached its storage quota.", queue.account)
-        } else if self.node.gateway().space_in(&queue).await == Some(0) {
-            format!("The queue {} has reached its max-messages.", queue.name)
-        } else {
-            return Ok(Authorized::new(queue));
+        let reason = match self.node.gateway().admit_redrive(self.source, &queue).await {
+            RedriveRoom::OverQuota => {
+                format!("Account {} has reached its storage quota.", queue.account)
+            }
+            RedriveRoom::Messages(0) => {
+                format!("The queue {} has reached its max-messages.", queue.name)
+            }
+            RedriveRoom::Messages(_) | RedriveRoom::Unlimited => return Ok(Authorized::new(queue)),
         };
         Err(Explained::new(MessageOutcome::Retry, reason))
     }

@@ -3,6 +3,8 @@
 
 use squorum_peer::Incarnation;
 
+use tokio::sync::watch;
+
 use super::*;
 
 const fn incarnation(count: u64, number: u64) -> Option<Incarnation> {

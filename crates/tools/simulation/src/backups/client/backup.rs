@@ -9,7 +9,7 @@ use squorum_backup::{
     ChunkReference, FormatError, Group, Manifest, Outline, Skeleton, Verifier, chunk, manifest,
 };
 use squorum_management::ManagedNode;
-use squorum_management::backup::{BackupError, ChunkPlace, Moment};
+use squorum_management::backup::{BackupError, ChunkPlace, ClusterSnapshot};
 use squorum_types::GroupId;
 use tokio::time::sleep;
 
@@ -42,21 +42,21 @@ impl Client {
         self.maybe_inject(12);
         let began = self.history().tick();
         let queues = self.history().queues.len();
-        let moment = self.call(async move |node| node.backups.capture_moment(pause_max).await);
-        let moment = moment.await?;
+        let taken = self.call(async move |node| node.backups.capture_cluster(pause_max).await);
+        let taken = taken.await?;
         let captured = self.history().tick();
-        let positions = moment.as_ref().map(|moment| &moment.groups);
+        let positions = taken.as_ref().map(|taken| &taken.groups);
         self.event(format_args!("captured {began}..{captured}: {positions:?}"));
-        let moment = moment.ok()?;
-        let leaders = moment.groups.iter().skip(1).map(|(node, _)| *node);
+        let taken = taken.ok()?;
+        let leaders = taken.groups.iter().skip(1).map(|(node, _)| *node);
         self.cluster.shard_leaders.replace(leaders.collect());
 
-        let groups = self.read_groups(&moment).await;
-        let snapshot = moment.snapshot;
-        self.call(async move |node| node.backups.release_moment(snapshot).await)
+        let groups = self.read_groups(&taken).await;
+        let snapshot = taken.snapshot;
+        self.call(async move |node| node.backups.release_cluster(snapshot).await)
             .await;
         let groups = groups?;
-        let verified = verify(&moment, &groups);
+        let verified = verify(&taken, &groups);
         let failed = |error| self.violate(Rule::Backup, format!("a backup is invalid: {error}"));
         let (manifest, outline) = verified.map_err(failed).ok()?;
         let contents = |chunks: Chunks| chunks.into_iter().map(|(_, it)| it).collect();
@@ -80,11 +80,11 @@ impl Client {
         history.backups.push(Rc::new(backup));
     }
 
-    async fn read_groups(&mut self, moment: &Moment) -> Option<Vec<Chunks>> {
+    async fn read_groups(&mut self, taken: &ClusterSnapshot) -> Option<Vec<Chunks>> {
         let mut groups = Vec::new();
-        for (group, &(node, _)) in (0..).map(GroupId).zip(&moment.groups) {
+        for (group, &(node, _)) in (0..).map(GroupId).zip(&taken.groups) {
             let place = |start| ChunkPlace {
-                snapshot: moment.snapshot,
+                snapshot: taken.snapshot,
                 node,
                 group,
                 start,
@@ -125,7 +125,7 @@ impl Client {
 }
 
 /// Builds the manifest, and checks the backup as `squorum backup verify` does.
-fn verify(moment: &Moment, groups: &[Chunks]) -> Result<(Manifest, Outline), FormatError> {
+fn verify(taken: &ClusterSnapshot, groups: &[Chunks]) -> Result<(Manifest, Outline), FormatError> {
     let numbered = (0..).map(GroupId).zip(groups);
     let all = numbered.flat_map(|(group, chunks)| chunks.iter().map(move |it| (group, it)));
     let mut skeleton = Skeleton::default();
@@ -137,7 +137,7 @@ fn verify(moment: &Moment, groups: &[Chunks]) -> Result<(Manifest, Outline), For
     }
     let listed = groups
         .iter()
-        .zip(&moment.groups)
+        .zip(&taken.groups)
         .map(|(chunks, (_, position))| Group {
             position: Some(*position),
             chunks: chunks
@@ -147,7 +147,7 @@ fn verify(moment: &Moment, groups: &[Chunks]) -> Result<(Manifest, Outline), For
         });
     let manifest = skeleton
         .outline()?
-        .manifest(moment.taken_at, false, listed.collect());
+        .manifest(taken.taken_at, false, listed.collect());
     let manifest = manifest::decode(&manifest::encode(&manifest))?;
     let mut verifier = Verifier::new(&manifest)?;
     for (group, (reference, contents)) in all {

@@ -150,9 +150,7 @@ impl<'a> Clients<'a> {
                 messages: messages.clone(),
             })
         };
-        self.gateway
-            .execute(&queue, partition, Default::default(), build)
-            .await?;
+        self.gateway.execute(&queue, partition, build).await?;
         Ok(())
     }
 

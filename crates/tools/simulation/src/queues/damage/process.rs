@@ -50,7 +50,7 @@ impl Scrubbers {
             sleep(INTERVAL).await;
             let mut state = self.0.lock();
             if requests < state.requests {
-                (requests, pass) = (state.requests, node.gateway().damage.request_pass());
+                (requests, pass) = (state.requests, node.damage.request_pass());
             }
             let report = node.gateway().scrub_report(usize::MAX);
             if report.completed_pass >= pass {

@@ -44,7 +44,7 @@ pub(super) async fn run(machine: Machine, shared: Shared) -> turmoil::Result {
         watch_health(&node, number, &shared),
         watch_leaders(&node, &shared),
         ask_to_stop(&node, number, &shared),
-        Workload::run(node.gateway(), number, &shared),
+        Workload::run(&node, number, &shared),
     );
     Ok(())
 }

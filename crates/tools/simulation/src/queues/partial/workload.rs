@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use squorum_identities::Identities;
+use squorum_management::ManagedNode;
 use squorum_node::Gateway;
+use squorum_node::proposals::MetaHandle;
 use squorum_topics::{Publish, Recipient, SubscriptionId, Topics};
 use squorum_types::service::{
     Authorized, CreateQueue, MessageError, Messages, QueueInfo, Queues, ReceiveRequest,
@@ -38,15 +40,17 @@ type Queue = Arc<QueueInfo>;
 
 pub(super) struct Workload<'a> {
     gateway: &'a Gateway,
+    meta: &'a MetaHandle,
     node: usize,
     shared: &'a Shared,
     caller: Caller,
 }
 
 impl Workload<'_> {
-    pub(super) async fn run(gateway: &Gateway, node: usize, shared: &Shared) {
+    pub(super) async fn run(running: &ManagedNode, node: usize, shared: &Shared) {
         let workload = Workload {
-            gateway,
+            gateway: running.gateway(),
+            meta: &running.meta,
             node,
             shared,
             caller: caller(),
@@ -207,8 +211,7 @@ impl Workload<'_> {
     async fn read(&self, empty: &Queue) {
         let confirm = async {
             loop {
-                self.request(Operation::Confirm, self.gateway.groups.meta.confirm())
-                    .await;
+                self.request(Operation::Confirm, self.meta.confirm()).await;
                 sleep(PAUSE / 2).await;
             }
         };

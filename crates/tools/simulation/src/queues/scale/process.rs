@@ -21,7 +21,7 @@ pub(super) async fn run(machine: Machine, shared: Shared, control: Control) -> t
     let node = match node::start(&machine, &shared, feature_level).await {
         // A drained node may restart before the operator has turned it off.
         Err(error)
-            if matches!(error.downcast_ref(), Some(NodeError::Removed))
+            if matches!(error.downcast_ref(), Some(NodeError::Removed(_)))
                 && !shared.gateways.contains(machine.number()) =>
         {
             std::future::pending().await

@@ -39,9 +39,9 @@ const RELEASE_TIMEOUT: Duration = Duration::from_secs(1);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SnapshotId(pub [u8; 16]);
 
-/// A moment of the whole cluster, which the leaders keep available for reading.
+/// The snapshots of all groups at one moment, which the leaders keep available for reading.
 #[derive(Clone, Debug)]
-pub struct Moment {
+pub struct ClusterSnapshot {
     pub snapshot: SnapshotId,
     pub taken_at: Timestamp,
     /// An upper bound on the time for which any group was paused.
@@ -52,7 +52,7 @@ pub struct Moment {
     pub groups: Vec<(NodeId, Position)>,
 }
 
-/// Identifies a place among the rows of a [`Moment`].
+/// Identifies a place among the rows of a [`ClusterSnapshot`].
 #[derive(Clone, Debug)]
 pub struct ChunkPlace {
     pub snapshot: SnapshotId,
@@ -96,17 +96,20 @@ impl From<ChunkPlace> for ChunksRequest {
 }
 
 impl Backups {
-    /// Makes one attempt to capture the cluster. The caller must [release](Self::release_moment) the
+    /// Makes one attempt to capture the cluster. The caller must [release](Self::release_cluster) the
     /// result when it has read all chunks.
-    pub async fn capture_moment(&self, pause_max: Duration) -> Result<Moment, BackupError> {
-        let gateway = &self.gateway;
-        gateway.groups.meta.fence.number()?;
+    pub async fn capture_cluster(
+        &self,
+        pause_max: Duration,
+    ) -> Result<ClusterSnapshot, BackupError> {
+        let node = &self.node;
+        node.meta.fence.number()?;
         let shards = self.shards_by_state();
         let leaders = self.groups_by_leader(&shards.open).await?;
         let mut snapshot = SnapshotId([0; 16]);
-        gateway.entropy.fill(&mut snapshot.0);
-        let captured = async {
-            let mut moment = self
+        node.entropy.fill(&mut snapshot.0);
+        let attempt = async {
+            let mut captured = self
                 .pause_and_resume(snapshot, &leaders, &shards.empty, pause_max)
                 .await?;
             self.check_shards_unchanged(&shards).await?;
@@ -116,29 +119,29 @@ impl Backups {
                     "no replica of {group} responded"
                 )));
             }
-            moment.messages = backlogs.values().map(|it| it.total()).sum();
-            Ok(moment)
+            captured.messages = backlogs.values().map(|it| it.total()).sum();
+            Ok(captured)
         };
-        let captured = captured.await;
+        let captured = attempt.await;
         if captured.is_err() {
-            self.release_moment(snapshot).await;
+            self.release_cluster(snapshot).await;
         }
         captured
     }
 
     fn shards_by_state(&self) -> ShardsByState {
-        let gateway = &self.gateway;
+        let node = &self.node;
         // A restore fills shards before they open.
-        let was_restored = gateway.groups.meta.fence.last_finished().number > 0;
-        let may_have_rows = |shard: &ShardId| was_restored || gateway.is_shard_open(*shard);
-        let (open, empty) = gateway.all_shards().partition(may_have_rows);
+        let was_restored = node.meta.fence.last_finished().number > 0;
+        let may_have_rows = |shard: &ShardId| was_restored || node.gateway().is_shard_open(*shard);
+        let (open, empty) = node.gateway().all_shards().partition(may_have_rows);
         ShardsByState { open, empty }
     }
 
     /// Checks that the metadata in the snapshot has exactly the shards that were captured. Shards are
     /// never removed or closed, so it does if the metadata before and after the snapshot agree.
     async fn check_shards_unchanged(&self, before: &ShardsByState) -> Result<(), BackupError> {
-        self.gateway.groups.meta.confirm().await?;
+        self.node.meta.confirm().await?;
         match self.shards_by_state() == *before {
             true => Ok(()),
             false => Err(BackupError::Unavailable(
@@ -151,9 +154,9 @@ impl Backups {
         &self,
         shards: &[ShardId],
     ) -> Result<BTreeMap<NodeId, Vec<GroupId>>, BackupError> {
-        let gateway = &self.gateway;
-        let known = gateway.shard_leaders().await;
-        let meta = (GroupId::META, gateway.groups.meta.group.leadership().leader);
+        let node = &self.node;
+        let known = node.gateway().shard_leaders().await;
+        let meta = (GroupId::META, node.meta.group.leadership().leader);
         let shards = shards
             .iter()
             .map(|it| (GroupId::for_shard(*it), known.get(it).copied()));
@@ -172,9 +175,9 @@ impl Backups {
         leaders: &BTreeMap<NodeId, Vec<GroupId>>,
         empty: &[ShardId],
         pause_max: Duration,
-    ) -> Result<Moment, BackupError> {
+    ) -> Result<ClusterSnapshot, BackupError> {
         let empty = empty.iter().copied().map(GroupId::for_shard);
-        let (gateway, started_at) = (&self.gateway, Instant::now());
+        let (node, started_at) = (&self.node, Instant::now());
         let failed = |node, failure| {
             let reason = format!("node {node} could not take part in the backup: {failure}");
             BackupError::Unavailable(reason)
@@ -200,7 +203,7 @@ impl Backups {
         // Wait for every leader even if one fails, so that none pauses after it was told to resume.
         let paused = join_all(pauses).await;
         let groups: Vec<_> = paused.into_iter().collect::<Result<_, _>>()?;
-        let taken_at = gateway.groups.meta.wall();
+        let taken_at = node.meta.wall();
         let resumes = leaders.keys().map(async |&node| {
             let snapshot = snapshot.to_bytes();
             let request = ResumeGroupsRequest { snapshot };
@@ -224,7 +227,7 @@ impl Backups {
             ..Position::default()
         };
         groups.extend(empty.map(|group| (group, (meta_leader, unused))));
-        Ok(Moment {
+        Ok(ClusterSnapshot {
             snapshot,
             taken_at,
             paused,
@@ -235,21 +238,21 @@ impl Backups {
 
     /// Returns the number of log entries that this node has applied in all groups.
     pub fn applied_entries(&self) -> u64 {
-        let groups = &self.gateway.groups;
-        let shards = groups
+        let node = &self.node;
+        let shards = node
             .shards
             .replicas()
             .into_iter()
             .map(|shard| shard.group.applied_index());
         shards
-            .chain([groups.meta.group.applied_index()])
+            .chain([node.meta.group.applied_index()])
             .flatten()
             .sum()
     }
 
     pub async fn list_chunks(&self, place: ChunkPlace) -> Result<ChunkPage, BackupError> {
         let (node, request) = (place.node, ChunksRequest::from(place));
-        let local = self.snapshots.list_chunks(&self.gateway, request.clone());
+        let local = self.snapshots.list_chunks(&self.node, request.clone());
         let rpc = |mut client: Client| async move { client.list_chunks(request).await };
         let response = self
             .call(node, Lane::Snapshot, RPC_TIMEOUT, local, rpc)
@@ -276,9 +279,9 @@ impl Backups {
     }
 
     /// Tells every member to release its snapshot. A member that misses this releases it later.
-    pub async fn release_moment(&self, snapshot: SnapshotId) {
-        let gateway = &self.gateway;
-        let members = gateway.cluster.membership.get();
+    pub async fn release_cluster(&self, snapshot: SnapshotId) {
+        let node = &self.node;
+        let members = node.membership.get();
         let releases = members.members.iter().map(|member| {
             let snapshot = snapshot.to_bytes();
             let request = ReleaseSnapshotRequest {
@@ -303,11 +306,11 @@ impl Backups {
         local: impl Future<Output = T>,
         rpc: impl FnOnce(Client) -> F,
     ) -> Result<T, BackupError> {
-        let cluster = &self.gateway.cluster;
-        if node == cluster.view.node() {
+        if node == self.node.view.node() {
             return Ok(local.await);
         }
-        let response = cluster
+        let response = self
+            .node
             .leaders
             .send_on(lane, node, Instant::now() + timeout, rpc);
         let no_response = |_| BackupError::Unavailable(format!("node {node} did not respond"));

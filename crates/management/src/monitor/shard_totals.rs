@@ -9,7 +9,7 @@ use super::{Backlogs, Expiry, QueueMessages, wire};
 use squorum_node::operations::replica_reads::Reports;
 
 #[derive(Debug, Default)]
-pub(super) struct Survey {
+pub(super) struct ShardTotals {
     pub(super) messages: BTreeMap<QueueId, QueueMessages>,
     pub(super) expiries: BTreeMap<QueueId, Expiry>,
     /// The queues that have a message that was delivered again and again.
@@ -20,34 +20,34 @@ pub(super) struct Survey {
     pub(super) uncounted: Vec<ShardId>,
 }
 
-impl Survey {
-    pub(super) fn new(reports: &Reports, open_shards: Vec<ShardId>) -> Survey {
-        let mut survey = Survey {
+impl ShardTotals {
+    pub(super) fn new(reports: &Reports, open_shards: Vec<ShardId>) -> ShardTotals {
+        let mut totals = ShardTotals {
             uncounted: open_shards,
-            ..Survey::default()
+            ..ShardTotals::default()
         };
-        survey
+        totals
             .uncounted
             .retain(|shard| !reports.contains_key(shard));
         for (&shard, report) in reports {
             for backlog in &report.backlogs {
                 let queue = QueueId(backlog.queue);
-                survey.messages.entry(queue).or_default().add(backlog);
+                totals.messages.entry(queue).or_default().add(backlog);
                 if backlog.visible > 0 || backlog.in_flight > 0 {
-                    survey.occupied.insert((queue, shard));
+                    totals.occupied.insert((queue, shard));
                 }
             }
             for message in &report.expiries {
                 let expiry = wire::decode_expiry(message);
-                let sum = survey.expiries.entry(QueueId(message.queue));
+                let sum = totals.expiries.entry(QueueId(message.queue));
                 sum.and_modify(|sum| sum.add(expiry)).or_insert(expiry);
             }
             for queue in report.suspect_queues.iter().copied().map(QueueId) {
-                survey.suspects.insert(queue);
-                survey.occupied.insert((queue, shard));
+                totals.suspects.insert(queue);
+                totals.occupied.insert((queue, shard));
             }
         }
-        survey
+        totals
     }
 
     pub(super) fn shards_of(&self, queue: QueueId) -> impl Iterator<Item = ShardId> {
@@ -105,18 +105,18 @@ mod tests {
             (ShardId(0), report(2, 1, 50)),
             (ShardId(2), report(0, 4, 900)),
         ];
-        let survey = Survey::new(&reports.into(), [0, 1, 2].map(ShardId).into());
+        let totals = ShardTotals::new(&reports.into(), [0, 1, 2].map(ShardId).into());
         let expected = QueueMessages {
             visible: 2,
             in_flight: 0,
             delayed: 5,
             oldest_age: Some(Duration::from_millis(900)),
         };
-        assert_eq!(survey.messages[&QueueId(7)], expected);
-        assert_eq!(Vec::from_iter(survey.shards_of(QueueId(7))), [ShardId(0)]);
-        assert_eq!(survey.uncounted, [ShardId(1)]);
+        assert_eq!(totals.messages[&QueueId(7)], expected);
+        assert_eq!(Vec::from_iter(totals.shards_of(QueueId(7))), [ShardId(0)]);
+        assert_eq!(totals.uncounted, [ShardId(1)]);
 
-        let (mut last_known, mut counts) = (LastKnown::default(), survey.messages);
+        let (mut last_known, mut counts) = (LastKnown::default(), totals.messages);
         last_known.update(
             [
                 (ShardId(0), report(1, 0, 0)),
@@ -125,7 +125,7 @@ mod tests {
             .into(),
         );
         last_known.update([(ShardId(0), report(2, 0, 0))].into());
-        last_known.add_to(&mut counts, &survey.uncounted);
+        last_known.add_to(&mut counts, &totals.uncounted);
         assert_eq!(counts[&QueueId(7)].visible, 32);
     }
 }

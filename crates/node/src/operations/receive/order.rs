@@ -23,16 +23,25 @@ fn local_preference(leader_count: usize) -> Duration {
 }
 
 /// The order in which one poll tries the partitions of a queue.
+#[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct PollOrder {
     pub(super) partitions: Vec<PartitionId>,
     /// A partition that appears to be empty, but whose leader the poll should query first.
     pub(super) to_verify: Option<PartitionId>,
 }
 
+impl PollOrder {
+    /// Appends the partitions that the queue has gained. `all` lists every partition by index.
+    pub(super) fn extend(&mut self, all: impl Iterator<Item = PartitionId>) {
+        let known = self.partitions.len();
+        self.partitions.extend(all.skip(known));
+    }
+}
+
 /// The cost of reaching a partition's leader from this node. Variants are ordered from best to
 /// worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Distance {
+pub(in crate::operations) enum Distance {
     /// This node is the leader of the shard.
     Local,
     /// Another node is the leader of the shard.
@@ -111,10 +120,10 @@ impl Gateway {
     /// tenants come in between. Among equals, the longest wait comes first, except in a fair poll.
     /// Ties are broken in rotation, starting with the partition whose turn it is.
     pub(super) fn poll_order(&self, queue: &QueueInfo) -> PollOrder {
-        let turns = &self.dispatch.turns;
-        let turn = turns.take(queue.id, queue.partition_count, &*self.entropy);
+        let turns = &self.turns;
+        let turn = turns.take(queue.id, queue.partition_count, &*self.node.entropy);
         let mut partitions: Vec<_> = self.rotated(queue, turn.partition.into()).collect();
-        let members = self.cluster.membership.get();
+        let members = self.node.membership.get();
         let preference = local_preference(members.active().take(partitions.len()).count());
         let mut to_verify = None;
         partitions.sort_by_cached_key(|partition| {
@@ -148,7 +157,7 @@ impl Gateway {
 
     fn availability(&self, queue: &QueueInfo, partition: PartitionId) -> Availability {
         // The readiness indexes are not updated in standby, so any partition may have messages.
-        if self.disks.standby.is_on() {
+        if self.node.disks.standby.is_on() {
             return Availability::Messages;
         }
         let shard = self.shard_of(queue, partition);
@@ -156,25 +165,16 @@ impl Gateway {
         Availability::from_status(&status.unwrap_or_default())
     }
 
-    /// Returns the partitions whose shards have a majority, or all partitions if none has. The
-    /// other partitions of a queue keep working while some of its shards are unavailable.
-    pub(super) fn available_partitions(&self, queue: &QueueInfo) -> Vec<PartitionId> {
-        let is_available = |partition: &PartitionId| {
-            (self.shard_of(queue, *partition)).is_ok_and(|shard| shard.is_available())
-        };
-        let available = Vec::from_iter(routing::partitions(queue).filter(is_available));
-        match available.is_empty() {
-            true => routing::partitions(queue).collect(),
-            false => available,
-        }
-    }
-
-    pub(super) fn distance(&self, queue: &QueueInfo, partition: PartitionId) -> Distance {
+    pub(in crate::operations) fn distance(
+        &self,
+        queue: &QueueInfo,
+        partition: PartitionId,
+    ) -> Distance {
         self.shard_of(queue, partition)
             .map_or(Distance::Leaderless, distance)
     }
 
-    pub(super) fn rotated(
+    pub(in crate::operations) fn rotated(
         &self,
         queue: &QueueInfo,
         rotation: u64,
