@@ -120,6 +120,7 @@ AREAS = {
         crates=[
             "audit",
             "aws-client",
+            "outbound",
             "aws-control",
             "encryption",
             "identities",

@@ -5,16 +5,14 @@ use std::ops::Deref;
 use std::sync::{Arc, OnceLock, Weak};
 
 use squorum_cluster::tasks::Tasks;
-use squorum_cluster::{ClusterView, MembershipWatch};
+use squorum_cluster::{ClusterPeers, ClusterView, Disk, MembershipWatch};
 use squorum_node::replicas::GroupParts;
 use squorum_node::{CheckpointOptions, Departure, Management, Subsystems};
 use std::time::Duration;
 
 use futures::stream::BoxStream;
-use squorum_cluster::{ClusterPeers, Disk};
 use squorum_consensus::RaftTransport;
-use squorum_identities::AccessState;
-use squorum_identities::Identities;
+use squorum_identities::{AccessState, Identities};
 use squorum_log::Log;
 use squorum_node::operations::Gateway;
 use squorum_node::options::RebalanceOptions;

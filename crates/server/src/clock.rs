@@ -1,4 +1,4 @@
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::SystemTime;
 
 use rustix::time::{ClockId, clock_gettime};
 use squorum_types::{Clock, Timestamp};
@@ -15,11 +15,7 @@ impl SystemClock {
 
 impl Clock for SystemClock {
     fn now(&self) -> Timestamp {
-        // Times before the Unix epoch are clamped to the epoch.
-        let since_epoch = SystemTime::now()
-            .duration_since(UNIX_EPOCH)
-            .unwrap_or_default();
-        Timestamp(since_epoch.as_millis() as u64)
+        SystemTime::now().into()
     }
 
     fn monotonic_ms(&self) -> u64 {

@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use squorum_aws_client::Transport;
 use squorum_aws_client::kms::Kms;
 use squorum_encryption::{MasterKeyError, MasterKeyRing};
 use squorum_node::KmsOptions;
+use squorum_outbound::HttpClient;
 use squorum_tls::client_config;
 
 use crate::changed_files;
@@ -45,10 +45,8 @@ pub(crate) fn kms_options(configuration: &Configuration) -> anyhow::Result<Optio
     };
     let ca = std::env::var_os("AWS_CA_BUNDLE").map(PathBuf::from);
     let ca = ca.filter(|file| !file.as_os_str().is_empty());
-    let transport = match address.is_encrypted {
-        true => Transport::with_tls(client_config(ca.as_deref())?),
-        false => Transport::default(),
-    };
+    let tls = address.is_encrypted.then(|| client_config(ca.as_deref()));
+    let transport = HttpClient::trusting(tls.transpose()?).into();
     Ok(Some(KmsOptions {
         kms: Arc::new(Kms::new(address, key_id, transport)),
         key_id: key_id.clone(),

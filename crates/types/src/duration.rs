@@ -2,23 +2,29 @@
 
 use std::time::Duration;
 
+use jiff::SpanRelativeTo;
+use jiff::fmt::friendly::SpanParser;
+
 const EXPECTED: &str = "must be a number of seconds, or a duration such as 30s, 5m, 12h or 4d";
 
 /// Parses a number of seconds, or one or more numbers with units. This includes every form that the
 /// commands and the console print, such as `500ms`, `1.5 s`, `12m5s`, `1h 30m` and `2 days`.
 pub fn parse_duration(text: &str) -> Result<Duration, &'static str> {
-    let is_numeric = |it: char| it.is_ascii_digit() || it == '.';
-    if text.chars().all(is_numeric) {
-        return term(text, "s").ok_or(EXPECTED);
+    // jiff would also accept a sign, and a comma that may have been meant to group digits.
+    let is_plain = |it: char| it.is_ascii_lowercase() || it.is_ascii_digit() || ". ".contains(it);
+    if !text.chars().all(is_plain) {
+        return Err(EXPECTED);
     }
-    let (mut rest, mut sum) = (text, Duration::ZERO);
-    while !rest.is_empty() {
-        let (number, tail) = rest.split_at(rest.find(|it| !is_numeric(it)).ok_or(EXPECTED)?);
-        let (unit, tail) = tail.split_at(tail.find(is_numeric).unwrap_or(tail.len()));
-        let added = term(number, unit.trim_matches(' ')).and_then(|it| sum.checked_add(it));
-        (rest, sum) = (tail, added.ok_or(EXPECTED)?);
-    }
-    Ok(sum)
+    let number = text.trim_end_matches(|it: char| it == ' ' || it.is_alphabetic());
+    let text = match (number.parse::<f64>(), text[number.len()..].trim()) {
+        (Ok(_), "") => format!("{number}s"),
+        // jiff allows a fraction only in smaller units.
+        (Ok(days), "d" | "day" | "days") => format!("{:.3}s", days * 86_400.0),
+        _ => text.trim_end().to_owned(),
+    };
+    let span = SpanParser::new().parse_span(text);
+    let duration = span.and_then(|span| span.to_duration(SpanRelativeTo::days_are_24_hours()));
+    duration.and_then(Duration::try_from).map_err(|_| EXPECTED)
 }
 
 /// Parses a duration that must be a whole number of seconds.
@@ -38,19 +44,6 @@ pub fn seconds_within(min: u32, max: u32) -> impl Fn(&str) -> Result<u32, String
     }
 }
 
-fn term(number: &str, unit: &str) -> Option<Duration> {
-    let unit_ms: u32 = match unit {
-        "ms" => 1,
-        "s" | "sec" | "second" | "seconds" => 1_000,
-        "m" | "min" | "minute" | "minutes" => 60_000,
-        "h" | "hour" | "hours" => 3_600_000,
-        "d" | "day" | "days" => 86_400_000,
-        _ => return None,
-    };
-    let microseconds = number.parse::<f64>().ok()? * f64::from(unit_ms) * 1_000.0;
-    (microseconds < u64::MAX as f64).then(|| Duration::from_micros(microseconds.round() as u64))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -66,6 +59,7 @@ mod tests {
             ("15 min", 900),
             ("2 days", 172_800),
             ("1.1h", 3_960),
+            ("1.5d", 129_600),
         ] {
             assert_eq!(parse_seconds(text), Ok(seconds), "{text}");
         }

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use std::cell::OnceCell;
 
 use squorum_policy::{KeyValue, Keys};
-use squorum_types::{Timestamp, calendar};
+use squorum_types::Timestamp;
 
 use crate::{AccessError, AccessRequest, Request, Tags};
 
@@ -142,7 +142,7 @@ impl Keys for RequestContext<'_> {
         }
         let resource = &self.access.resource;
         let value = match (name, name.split_once('/')) {
-            ("aws:currenttime", _) => iso_8601(self.now).into(),
+            ("aws:currenttime", _) => self.now.iso_8601().into(),
             ("aws:epochtime", _) => (self.now.0 / 1000).to_string().into(),
             ("aws:requestedregion", _) => resource.region.as_str().into(),
             (_, Some(("aws:resourcetag", key))) => self.resource_tag(key)?,
@@ -157,9 +157,4 @@ impl Keys for RequestContext<'_> {
     fn is_unknown(&self, name: &str) -> bool {
         self.access.keys.is_unknown(name)
     }
-}
-
-/// Formats a time as the value of `aws:CurrentTime`.
-fn iso_8601(time: Timestamp) -> String {
-    calendar::iso_8601(time.to_utc_or_epoch())
 }

@@ -9,8 +9,9 @@ use squorum_identities::exposure::with_master_key;
 use squorum_meta::command::{ChangeRecords, RECORDS_PER_CHANGE_MAX, RecordsOutcome};
 use squorum_meta::{Command, Outcome, read};
 use squorum_proto::identity::EncryptionRecord;
-use squorum_records::TypedRecords;
-use squorum_records::{Change, RecordError, RecordKey, RecordKind, Records, encrypted_by};
+use squorum_records::{
+    Change, RecordError, RecordKey, RecordKind, Records, TypedRecords, encrypted_by,
+};
 use squorum_types::NodeId;
 use tokio::time::sleep;
 

@@ -14,8 +14,7 @@ use squorum_cluster::tasks::record_error;
 use squorum_encryption::MasterKeyRing;
 use squorum_node::encryption::KmsOptions;
 use squorum_proto::identity::{EncryptionRecord, ServiceKey, ServiceKeys as KeyRecords};
-use squorum_records::TypedRecords;
-use squorum_records::{Change, Record, RecordError, RecordKey, Records};
+use squorum_records::{Change, Record, RecordError, RecordKey, Records, TypedRecords};
 use squorum_types::{QueueId, Timestamp};
 use tokio::time::{Instant, sleep};
 

@@ -5,9 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_cluster::tasks::debug_on_error;
-use squorum_meta::Command;
-use squorum_meta::RestoreState;
 use squorum_meta::command::PlacementChange;
+use squorum_meta::{Command, RestoreState};
 use squorum_node::error::{failed_read, unavailable};
 use squorum_node::restore_fence::RestoreFence;
 use squorum_node::shards::Replica;

@@ -6,8 +6,7 @@ use super::Administration;
 use squorum_identities::cluster_keys::{self, KeyPurpose, RotationError, activate, stage};
 use squorum_identities::exposure::is_always_encrypted;
 use squorum_proto::identity::{ClusterKey, KeyRing};
-use squorum_records::TypedRecords;
-use squorum_records::{Change, RecordError, Records};
+use squorum_records::{Change, RecordError, Records, TypedRecords};
 use squorum_topics::Signer;
 use squorum_types::Timestamp;
 

@@ -1,11 +1,10 @@
 //! Status findings about encryption at rest and TLS.
 
-use super::Administration;
+use super::{Administration, NodeKeys};
 use squorum_cluster::{Finding, FindingKind};
 use squorum_peer::{FailedHandshake, PeerTls};
 use squorum_types::Feature;
 
-use super::NodeKeys;
 use super::access::{PeerPort, SecurityGaps};
 use super::kms_findings::{self, Stage};
 

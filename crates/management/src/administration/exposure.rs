@@ -9,8 +9,7 @@ use squorum_identities::exposure::{self, Exposure};
 use squorum_meta::read;
 use squorum_proto::identity::{AccessKey, EncryptionRecord, EncryptionStart, Root, User};
 use squorum_proto::topic::Topic;
-use squorum_records::TypedRecords;
-use squorum_records::{Record, RecordError, RecordKey, RecordKind, Records};
+use squorum_records::{Record, RecordError, RecordKey, RecordKind, Records, TypedRecords};
 use squorum_topics::TopicArn;
 
 use super::cluster_keys::failed;

@@ -2,8 +2,7 @@
 
 use super::Administration;
 use squorum_proto::identity::{AccountKey, EncryptionRecord};
-use squorum_records::TypedRecords;
-use squorum_records::{RecordError, RecordKey, RecordKind};
+use squorum_records::{RecordError, RecordKey, RecordKind, TypedRecords};
 use squorum_types::{AccountId, NodeId, Timestamp};
 
 /// Maximum number of account keys to list in a [`KeyOverview`].

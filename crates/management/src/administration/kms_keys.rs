@@ -3,14 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::Administration;
+use super::{Administration, KeyOverview};
 use futures::stream::{self, StreamExt};
 use squorum_proto::identity::ServiceKeys;
-use squorum_records::RecordKey;
-use squorum_records::TypedRecords;
+use squorum_records::{RecordKey, TypedRecords};
 use tokio::time::Instant;
-
-use super::KeyOverview;
 
 const KMS_TIMEOUT: Duration = Duration::from_secs(4);
 const KMS_CALLS_MAX: usize = 16;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::Administration;
+use super::{Administration, PlacementError};
 use futures::future::try_join_all;
 use squorum_meta::ClusterMembership;
 use squorum_meta::command::PlacementChange;
@@ -16,7 +16,6 @@ use squorum_types::{GroupId, NodeId, ShardId};
 use thiserror::Error;
 use tokio::time::Instant;
 
-use super::PlacementError;
 use super::members::join;
 use squorum_node::error::{failed_read, unavailable};
 

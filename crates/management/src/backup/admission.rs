@@ -1,6 +1,6 @@
 //! Checks that the cluster can accept a backup, before a restore changes anything.
 
-use super::Backups;
+use super::{BackupError, Backups};
 use bytes::Bytes;
 use squorum_aws_client::kms::KmsError;
 use squorum_encryption::MasterKeyRing;
@@ -9,7 +9,6 @@ use squorum_meta::command::RESTORED_BYTES_MAX;
 use squorum_proto::gateway::ReplicaTopic;
 use squorum_types::{GroupId, NodeId};
 
-use super::BackupError;
 use squorum_node::shards::feature_levels;
 
 /// The properties of a backup that a cluster checks before it accepts it.

@@ -6,12 +6,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Backups;
+use super::{BackupError, Backups};
 use squorum_meta::command::{PlacementChange, PlacementRejection};
 use squorum_meta::{ClusterMembership, Command, Outcome};
 use squorum_types::{NodeId, ShardId};
 
-use super::BackupError;
 use super::admission::RestorePlan;
 use squorum_node::error::unexpected_outcome;
 

@@ -2,13 +2,10 @@
 
 use std::time::Duration;
 
-use super::Backups;
+use super::{BackupError, Backups};
 use squorum_proto::identity::LastBackup;
-use squorum_records::TypedRecords;
-use squorum_records::{Change, Record, RecordKey, Records};
+use squorum_records::{Change, Record, RecordKey, Records, TypedRecords};
 use squorum_types::Timestamp;
-
-use super::BackupError;
 
 impl Backups {
     /// Records that a backup of the given moment has been written completely.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::Backups;
+use super::{Backups, PAUSE_MAX};
 use futures::future::{join_all, try_join_all};
 use squorum_backup::Position;
 use squorum_consensus::{RaftGroup, applied_in};
@@ -14,7 +14,6 @@ use squorum_store::Store;
 use squorum_types::GroupId;
 use tokio::time::Instant;
 
-use super::PAUSE_MAX;
 use super::snapshots::{DISK_TIGHT, or_failure};
 use squorum_node::proposals::Pause;
 use squorum_node::shards::Replica;

@@ -10,7 +10,7 @@
 //! 3. [`finish_shard`](Backups::finish_shard) restarts each shard's clock.
 //! 4. [`finish_restore`](Backups::finish_restore) replaces the metadata and opens the cluster.
 
-use super::Backups;
+use super::{BackupError, Backups};
 use bytes::Bytes;
 use futures::future::try_join_all;
 use squorum_backup::chunk;
@@ -26,7 +26,6 @@ use squorum_records::{RecordKey, RecordKind};
 use squorum_store::typed;
 use squorum_types::{GroupId, ShardId};
 
-use super::BackupError;
 use super::admission::{RestorePlan, not_empty};
 use squorum_node::error::unexpected_outcome;
 

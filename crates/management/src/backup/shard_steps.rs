@@ -1,13 +1,12 @@
 //! Proposes the steps of a restore to a shard.
 
-use super::Backups;
+use super::{BackupError, Backups};
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::restore::Step;
 use squorum_proto::queue::{RaiseFeatureLevel, RejectionReason, Restore, RestoreProgress};
 use squorum_types::{GroupId, ShardId};
 
-use super::BackupError;
 use squorum_node::requests::{OperationError, unexpected};
 
 impl Backups {

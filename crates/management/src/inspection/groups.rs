@@ -1,6 +1,6 @@
 //! Lists the message groups of a FIFO queue.
 
-use super::Inspector;
+use super::{Inspector, peek};
 use squorum_proto::gateway::{GroupList, GroupSummary, ListGroupsRequest};
 use squorum_queue::{PeekedGroup, peek_groups};
 use squorum_store::{StateStore, Store, StoreError};
@@ -8,7 +8,6 @@ use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{MessageId, NodeId, PartitionId, ShardId, Timestamp};
 use tokio::time::Instant;
 
-use super::peek;
 use squorum_node::encryption::id_and_sent_at;
 use squorum_node::error::unavailable;
 use squorum_node::operations::TOO_MANY_PEEKS;

@@ -14,8 +14,7 @@ use tokio::time::Instant;
 
 use squorum_node::encryption::{DecryptError, id_and_group, literal_body};
 use squorum_node::error::unavailable;
-use squorum_node::operations::TOO_MANY_PEEKS;
-use squorum_node::operations::sequence_number;
+use squorum_node::operations::{TOO_MANY_PEEKS, sequence_number};
 use squorum_node::proposals::PeekQuery;
 use squorum_node::routing;
 

@@ -4,7 +4,10 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-use super::metadata_version;
+use super::{
+    Backlogs, Diagnosis, FEW_QUEUES, Freshness, QueueOverview, QueuesOverview, Subscribers,
+    metadata_version, wire,
+};
 use squorum_proto::decode_shards;
 use squorum_proto::gateway::ReadOverviewResponse;
 use squorum_proto::push::JobReport;
@@ -19,9 +22,6 @@ use super::inspection::Inspections;
 use super::members::Members;
 use super::reports::Responses;
 use super::shard_totals::{LastKnown, ShardTotals};
-use super::{
-    Backlogs, Diagnosis, FEW_QUEUES, Freshness, QueueOverview, QueuesOverview, Subscribers, wire,
-};
 use squorum_host::Node;
 use squorum_node::error::{failed_read, internal};
 use squorum_node::traffic;

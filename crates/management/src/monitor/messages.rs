@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::Monitor;
-use super::QueueMessages;
+use super::{Monitor, QueueMessages};
 use squorum_proto::gateway::ReplicaTopic;
 use squorum_types::{QueueId, ShardId};
 

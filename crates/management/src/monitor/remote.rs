@@ -7,7 +7,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::Monitor;
+use super::{Freshness, Monitor, Series, wire};
 use squorum_meta::ClusterMembership;
 use squorum_peer::Lane;
 use squorum_proto::gateway::{
@@ -17,7 +17,6 @@ use squorum_types::{GroupId, NodeId, QueueId};
 use tokio::time::Instant;
 use tonic::{Response, Status};
 
-use super::{Freshness, Series, wire};
 use squorum_node::proposals::Client;
 
 /// Timeout for one recorder's response. It covers one unresponsive node on the recorder's side.

@@ -2,21 +2,24 @@
 
 use std::fmt;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 use http::header::{AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
 use http::{HeaderValue, Request, Response};
 use squorum_aws_client::NodeCredentials;
 use squorum_functions::{Format, FunctionSettings};
+use squorum_outbound::HttpClient;
 use squorum_shares::{Membership, Pool, Share};
-use squorum_types::{Claimant, Region};
+use squorum_types::{Claimant, Region, Timestamp};
 use tokio::time::{Instant, timeout_at};
 
 use super::response::interpret;
 use super::{Function, Invocation, Outcome, PAYLOAD_BYTES_MAX};
-use crate::client::{BodyLimit, HttpClient, Transport, TransportError, post_to};
+use crate::client::{BodyLimit, Network, Transport, TransportError, post_to};
 
+/// Maximum time to wait for AWS credentials. It is short because messages are hidden meanwhile.
+const CREDENTIALS_WAIT: Duration = Duration::from_secs(1);
 const AGENT: &str = concat!("Squorum/", env!("CARGO_PKG_VERSION"));
 /// Additional time for Lambda or an emulator to report the function's own timeout.
 const INVOKE_GRACE: Duration = Duration::from_secs(2);
@@ -36,7 +39,7 @@ struct Shared {
     settings: FunctionSettings,
     slots: Pool,
     transport: Arc<dyn Transport>,
-    credentials: NodeCredentials,
+    credentials: Option<NodeCredentials>,
 }
 
 impl RemoteFunction {
@@ -45,11 +48,13 @@ impl RemoteFunction {
         // The attempt to connect must time out before the call does. Otherwise an unreachable
         // function would look like one that hangs, and its messages would become dead letters.
         let connect_timeout = CONNECT_TIMEOUT_MAX.min(settings.timeout / 2);
-        let client = || HttpClient::for_function(connect_timeout, settings.concurrency as usize);
+        let client = || Network::for_function(connect_timeout, settings.concurrency as usize);
         let shared = Shared {
             slots: Pool::fillable(settings.concurrency as usize),
             transport: transport.unwrap_or_else(|| Arc::new(client())),
-            credentials: NodeCredentials::default(),
+            credentials: (settings.signing_region.as_ref()).map(|region| {
+                NodeCredentials::new(HttpClient::trusting(None).into(), region.as_str())
+            }),
             settings,
         };
         RemoteFunction {
@@ -82,26 +87,30 @@ impl RemoteFunction {
             let value = http_auth::basic::encode_credentials(&user, &password);
             headers.extend(HeaderValue::try_from(value).map(|value| (AUTHORIZATION, value)));
         }
-        match &settings.signing_region {
-            Some(region) => Box::pin(self.sign(request, region)).await,
+        match self
+            .shared
+            .credentials
+            .as_ref()
+            .zip(settings.signing_region.as_ref())
+        {
+            Some((credentials, region)) => Box::pin(Self::sign(request, credentials, region)).await,
             None => Ok(request),
         }
     }
 
     async fn sign(
-        &self,
         request: Request<Bytes>,
+        credentials: &NodeCredentials,
         region: &Region,
     ) -> Result<Request<Bytes>, String> {
-        let found = self.shared.credentials.get(region.as_str()).await;
+        let found = credentials.get(CREDENTIALS_WAIT).await;
         let found = found.map_err(|error| format!("cannot load AWS credentials: {error}"))?;
         let credentials = squorum_sigv4::Credentials {
             access_key_id: found.access_key_id().to_owned(),
             secret: found.secret_access_key().to_owned(),
             token: found.session_token().map(str::to_owned),
         };
-        let now = SystemTime::now().duration_since(UNIX_EPOCH);
-        let now_ms = now.unwrap_or_default().as_millis() as u64;
+        let Timestamp(now_ms) = SystemTime::now().into();
         let (mut head, body) = request.into_parts();
         squorum_sigv4::sign(
             &mut head,
@@ -170,7 +179,10 @@ impl Function for RemoteFunction {
         match timeout_at(Instant::now() + timeout + grace, response).await {
             Ok(Ok(response)) => {
                 if response.status() == http::StatusCode::FORBIDDEN {
-                    self.shared.credentials.expire();
+                    self.shared
+                        .credentials
+                        .iter()
+                        .for_each(NodeCredentials::expire);
                 }
                 interpret(self.settings(), response)
             }

@@ -2,9 +2,9 @@
 
 use http::header::USER_AGENT;
 use http::{HeaderMap, HeaderName, HeaderValue};
+use squorum_types::QueueName;
 use squorum_types::message_attributes::{Value, stored_attributes};
 use squorum_types::service::ReceivedMessage;
-use squorum_types::{QueueName, calendar};
 
 use crate::Invocation;
 
@@ -21,7 +21,7 @@ pub(super) fn request(queue: &QueueName, message: &ReceivedMessage) -> Invocatio
             headers.append(name, value);
         }
     };
-    let first_received_at = calendar::iso_8601(message.first_received_at.to_utc_or_epoch());
+    let first_received_at = message.first_received_at.iso_8601();
     add("msgid", &message.id.to_string());
     add("queue", queue.as_str());
     add("first-received-at", &first_received_at);

@@ -9,10 +9,10 @@ use futures::future::BoxFuture;
 use squorum_functions::{
     EndpointUrl, EventFilter, Format, FunctionArn, PushHost, SERVICE_PRINCIPAL, Subject,
 };
+use squorum_outbound::Resolver;
 use squorum_proto::push::{JobReport, Mapping};
 use squorum_proto::topic::Subscription;
-use squorum_records::RecordError;
-use squorum_records::TypedRecords;
+use squorum_records::{RecordError, TypedRecords};
 use squorum_topics::{SubscriptionArn, delivery_queue, records};
 use squorum_types::service::{Authorized, QueueInfo};
 use squorum_types::{Caller, Claimant};
@@ -21,7 +21,7 @@ use tokio::sync::watch;
 use super::RunnerOptions;
 use super::jobs::{Job, JobKind};
 use super::source::LocalSource;
-use crate::client::{HttpClient, Resolver};
+use crate::client::Network;
 use crate::dispatch::{FlowControl, resume};
 use crate::function::RemoteFunction;
 use crate::item_failures::Reading;
@@ -92,12 +92,13 @@ impl Launcher {
             let node = node.upgrade();
             Box::pin(async move {
                 match node {
-                    Some(node) => node.resolve_endpoint(&name, port).await,
+                    Some(node) => (node.resolve_endpoint(&name, port).await)
+                        .map_err(|error| error.to_string()),
                     None => Ok(Vec::new()),
                 }
             })
         });
-        let client = || HttpClient::checked(resolver, CONNECT_TIMEOUT, CONCURRENCY_MAX as usize);
+        let client = || Network::checked(resolver, CONNECT_TIMEOUT, CONCURRENCY_MAX as usize);
         let transport = options.transport.unwrap_or_else(|| Arc::new(client()));
         Launcher {
             schedules: Arc::new(schedule::Shared::new(Arc::clone(&host), options.targets)),

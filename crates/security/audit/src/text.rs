@@ -3,8 +3,8 @@ use std::io::{self, Write};
 
 use serde::{Serialize, Serializer};
 use serde_json::ser::Formatter;
+use squorum_types::Timestamp;
 use squorum_types::printable::needs_escape;
-use squorum_types::{Timestamp, calendar};
 
 /// Maximum size of a string in a log line, in bytes. Policy documents have a higher limit.
 pub(crate) const TEXT_BYTES_MAX: usize = 1024;
@@ -86,7 +86,7 @@ impl Formatter for SingleLineFormatter {
 /// Formats a timestamp in ISO 8601, such as `2026-01-02T03:04:05Z`. An out-of-range timestamp is
 /// formatted as the Unix epoch.
 pub(crate) fn iso_8601(time_ms: u64) -> String {
-    calendar::iso_8601(Timestamp(time_ms).to_utc_or_epoch())
+    Timestamp(time_ms).iso_8601()
 }
 
 #[cfg(test)]

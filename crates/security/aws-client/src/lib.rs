@@ -7,7 +7,6 @@
 //! this crate, which does not need to be optimized, instead of in each caller.
 
 mod causes;
-pub mod http_client;
 mod ini;
 pub mod kms;
 mod node_credentials;
@@ -22,7 +21,7 @@ pub use self::causes::root_cause;
 pub use self::ini::{IniError, Section, parse_ini};
 pub use self::node_credentials::NodeCredentials;
 pub use self::profiles::{Profiles, ProfilesError, expand_home, variable};
-pub use self::transport::{Transport, TransportError};
+pub use self::transport::Transport;
 pub use self::user_credentials::{
     ProfileCredentialsError, environment_credentials, process_credentials, profile_credentials,
     user_region,
@@ -34,6 +33,13 @@ pub use self::web_identity::{WebIdentityError, web_identity_credentials};
 ///
 /// Unless the caller overrides them, the credential and region chains fall back to the instance
 /// metadata service.
-pub fn config_loader(transport: Transport) -> ConfigLoader {
-    aws_config::defaults(BehaviorVersion::latest()).http_client(transport)
+pub(crate) fn config_loader(transport: Transport) -> ConfigLoader {
+    let loader = aws_config::defaults(BehaviorVersion::latest()).http_client(transport);
+    match Profiles::load() {
+        Ok(profiles) => {
+            (loader.profile_files(profiles.sdk_files())).profile_name(profiles.sdk_name())
+        }
+        // The credentials may come from elsewhere. Otherwise, the SDK reports the error itself.
+        Err(_) => loader,
+    }
 }

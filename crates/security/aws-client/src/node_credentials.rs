@@ -1,110 +1,123 @@
 //! Loads the AWS credentials with which a node signs its calls to Lambda, and a backup its calls to S3.
+//!
+//! The SDK's cache decides when to refresh them, and keeps valid ones if a refresh fails.
 
-use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use aws_config::Region;
 use aws_credential_types::Credentials;
-use aws_credential_types::provider::ProvideCredentials;
+use aws_credential_types::provider::error::CredentialsError;
+use aws_credential_types::provider::{ProvideCredentials, SharedCredentialsProvider, future};
+use aws_runtime::static_stability::StaticStabilityCache;
+use aws_smithy_async::rt::sleep::default_async_sleep;
+use aws_smithy_async::time::SystemTimeSource;
+use aws_smithy_runtime::client::auth::no_auth::{NO_AUTH_SCHEME_ID, NoAuthScheme};
+use aws_smithy_runtime::client::orchestrator::endpoints::StaticUriEndpointResolver;
+use aws_smithy_runtime::client::retries::strategy::NeverRetryStrategy;
+use aws_smithy_runtime_api::box_error::BoxError;
+use aws_smithy_runtime_api::client::auth::static_resolver::StaticAuthSchemeOptionResolver;
+use aws_smithy_runtime_api::client::identity::{
+    ResolveCachedIdentity, SharedIdentityCache, SharedIdentityResolver,
+};
+use aws_smithy_runtime_api::client::runtime_components::RuntimeComponents;
+use aws_smithy_types::config_bag::ConfigBag;
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use tokio::time::{Instant, timeout};
 
-use crate::{Profiles, Transport, config_loader, root_cause};
+use crate::{Transport, config_loader, root_cause};
 
-/// Credentials are loaded again after this time, because an agent may have rewritten their file.
-const AGE_MAX: Duration = Duration::from_secs(15 * 60);
-/// Minimum time between two loads.
+/// Minimum time for which a cache is used, even if a service rejects its credentials.
 const AGE_MIN: Duration = Duration::from_secs(1);
-/// Temporary credentials are loaded again when they have less than this much time left.
-const EXPIRY_MARGIN: Duration = Duration::from_secs(60);
-/// Maximum time that a caller waits. It is short because messages are hidden in the meantime. A
-/// slower load continues in the background, and a later call gets its result.
-const WAIT_MAX: Duration = Duration::from_secs(1);
 const LOAD_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A cache of the credentials from the standard AWS provider chain.
-#[derive(Debug, Default)]
+/// The credentials from the standard AWS provider chain.
+#[derive(Debug)]
 pub struct NodeCredentials {
-    transport: Transport,
-    cached: Arc<Mutex<Option<Loaded>>>,
-    /// Held during a load, so that concurrent callers share it.
-    loading: Arc<tokio::sync::Mutex<()>>,
-}
-
-#[derive(Clone, Debug)]
-struct Loaded {
-    result: Result<Credentials, String>,
-    loaded_at: Instant,
-    is_expired: bool,
+    chain: SharedIdentityResolver,
+    cache: Mutex<(SharedIdentityCache, Instant)>,
 }
 
 impl NodeCredentials {
-    /// Returns an empty cache whose providers use `transport`.
-    pub fn new(transport: Transport) -> NodeCredentials {
+    /// The providers use `transport`, and reach STS in `region` if they have to assume a role.
+    pub fn new(transport: Transport, region: &str) -> NodeCredentials {
+        let region = Region::new(region.to_owned());
+        let chain = SharedCredentialsProvider::new(FreshChain { transport, region });
         NodeCredentials {
-            transport,
-            ..NodeCredentials::default()
+            chain: SharedIdentityResolver::new(chain),
+            cache: Mutex::new(empty_cache()),
         }
     }
 
-    /// Returns the credentials, or a description of why they cannot be loaded. `region` is used to
-    /// reach STS if a role has to be assumed.
-    pub fn get<'a>(&'a self, region: &'a str) -> BoxFuture<'a, Result<Credentials, String>> {
-        Box::pin(self.cached_or_loaded(region))
-    }
-
-    async fn cached_or_loaded(&self, region: &str) -> Result<Credentials, String> {
-        let loaded = timeout(WAIT_MAX, async {
-            let guard = Arc::clone(&self.loading).lock_owned().await;
-            if let Some(loaded) = self.cached.lock().clone().filter(Loaded::is_usable) {
-                return loaded.result;
+    /// Returns the credentials, or a description of why they cannot be loaded. A load that takes
+    /// longer than `wait` continues in the background, and a later call gets its result.
+    pub fn get(&self, wait: Duration) -> BoxFuture<'static, Result<Credentials, String>> {
+        let load = resolve(self.cache.lock().0.clone(), self.chain.clone());
+        Box::pin(async move {
+            match timeout(wait, tokio::spawn(timeout(LOAD_TIMEOUT, load))).await {
+                Ok(Ok(Ok(loaded))) => loaded.map_err(|error| root_cause(&*error)),
+                _ => Err("the provider has not responded yet".to_owned()),
             }
-            let (cached, region) = (Arc::clone(&self.cached), Region::new(region.to_owned()));
-            let transport = self.transport.clone();
-            let task = tokio::spawn(async move {
-                let result = timeout(LOAD_TIMEOUT, Box::pin(load(region, transport))).await;
-                let result = result.unwrap_or_else(|_| Err("the provider timed out".to_owned()));
-                *cached.lock() = Some(Loaded {
-                    result: result.clone(),
-                    loaded_at: Instant::now(),
-                    is_expired: false,
-                });
-                drop(guard);
-                result
-            });
-            task.await.map_err(|error| error.to_string())?
-        });
-        let loaded = loaded.await;
-        loaded.unwrap_or_else(|_| Err("the provider has not responded yet".to_owned()))
+        })
     }
 
     /// Causes the credentials to be loaded again. Call this when a service has rejected them.
     pub fn expire(&self) {
-        if let Some(loaded) = &mut *self.cached.lock() {
-            loaded.is_expired = true;
+        // The cache can be told of a rejection, but may then back off for minutes.
+        let mut cache = self.cache.lock();
+        if cache.1.elapsed() >= AGE_MIN {
+            *cache = empty_cache();
         }
     }
 }
 
-impl Loaded {
-    fn is_usable(&self) -> bool {
-        let soon = SystemTime::now() + EXPIRY_MARGIN;
-        let is_valid = |it: &Credentials| it.expiry().is_none_or(|expiry| expiry > soon);
-        let is_valid = !self.is_expired && self.result.as_ref().is_ok_and(is_valid);
-        self.loaded_at.elapsed() < if is_valid { AGE_MAX } else { AGE_MIN }
-    }
+fn empty_cache() -> (SharedIdentityCache, Instant) {
+    (StaticStabilityCache::builder().build(), Instant::now())
 }
 
-async fn load(region: Region, transport: Transport) -> Result<Credentials, String> {
-    let mut loader = config_loader(transport).region(region);
-    // If the profiles cannot be read, the SDK reports the error in case it needs them.
-    if let Ok(profiles) = Profiles::load() {
-        loader = loader.profile_files(profiles.sdk_files());
-        loader = loader.profile_name(profiles.sdk_name());
+async fn resolve(
+    cache: SharedIdentityCache,
+    chain: SharedIdentityResolver,
+) -> Result<Credentials, BoxError> {
+    // The cache expects to be part of a client, but uses only the clock and the timer.
+    let client = RuntimeComponents::builder("credentials")
+        .with_time_source(Some(SystemTimeSource::new()))
+        .with_sleep_impl(default_async_sleep())
+        .with_identity_cache(Some(cache.clone()))
+        .with_identity_resolver(NO_AUTH_SCHEME_ID, chain.clone())
+        .with_auth_scheme(NoAuthScheme::new())
+        .with_auth_scheme_option_resolver(Some(StaticAuthSchemeOptionResolver::new(Vec::new())))
+        .with_endpoint_resolver(Some(StaticUriEndpointResolver::uri("")))
+        .with_retry_strategy(Some(NeverRetryStrategy::new()))
+        .build()?;
+    let config = ConfigBag::base();
+    let identity = cache
+        .resolve_cached_identity(chain, &client, &config)
+        .await?;
+    Ok(identity
+        .data()
+        .cloned()
+        .ok_or("the provider returned no credentials")?)
+}
+
+/// Builds the chain anew for each load. The SDK would never read a credentials file again, although
+/// an agent may have rewritten it.
+#[derive(Debug)]
+struct FreshChain {
+    transport: Transport,
+    region: Region,
+}
+
+impl ProvideCredentials for FreshChain {
+    fn provide_credentials<'a>(&'a self) -> future::ProvideCredentials<'a>
+    where
+        Self: 'a,
+    {
+        future::ProvideCredentials::new(async {
+            let loader = config_loader(self.transport.clone()).region(self.region.clone());
+            let chain = loader.load().await.credentials_provider();
+            let chain = chain.ok_or_else(CredentialsError::not_loaded_no_source)?;
+            chain.provide_credentials().await
+        })
     }
-    let provider = loader.load().await.credentials_provider();
-    let provider = provider.ok_or("no credential provider is configured")?;
-    let credentials = provider.provide_credentials().await;
-    credentials.map_err(|error| root_cause(&error))
 }

@@ -28,6 +28,9 @@ pub enum ProfilesError {
 pub struct Profiles {
     selected: String,
     profiles: BTreeMap<String, Section>,
+    /// The `[sso-session NAME]` sections.
+    sign_on_sessions: Vec<Section>,
+    sts_endpoint: Option<String>,
 }
 
 impl Profiles {
@@ -48,11 +51,18 @@ impl Profiles {
         let selected = name.map(str::to_owned).or_else(|| variable("AWS_PROFILE"));
         let selected = selected.or_else(|| variable("AWS_DEFAULT_PROFILE"));
         let selected = selected.unwrap_or_else(|| DEFAULT_PROFILE.to_owned());
+        let is_session = |section: &Section| section.name.starts_with("sso-session ");
+        let (sign_on_sessions, config) = config.into_iter().partition(is_session);
         let profiles = merge(credentials, config);
         if selected != DEFAULT_PROFILE && !profiles.contains_key(&selected) {
             return Err(ProfilesError::NotFound(selected));
         }
-        Ok(Profiles { selected, profiles })
+        Ok(Profiles {
+            selected,
+            profiles,
+            sign_on_sessions,
+            sts_endpoint: None,
+        })
     }
 
     pub(crate) fn selected(&self) -> &str {
@@ -64,10 +74,11 @@ impl Profiles {
         self.profiles.get(&self.selected)?.get(key)
     }
 
-    /// Overrides a setting of the selected profile.
-    pub(crate) fn set(&mut self, key: &str, value: String) {
+    /// Sets the endpoint of STS, and of no other service, for the selected profile.
+    pub(crate) fn set_sts_endpoint(&mut self, url: String) {
         if let Some(profile) = self.profiles.get_mut(&self.selected) {
-            profile.settings.insert(key.to_owned(), value);
+            profile.settings.insert("services".into(), "squorum".into());
+            self.sts_endpoint = Some(url);
         }
     }
 
@@ -79,13 +90,19 @@ impl Profiles {
     /// Returns the profiles in a format that `aws-config` can parse.
     pub fn sdk_files(&self) -> EnvConfigFiles {
         let mut text = String::new();
-        for (name, profile) in &self.profiles {
-            text += &format!("[profile {}]\n", escape(name));
-            for key in profile.settings.keys().filter(|key| is_plain_key(key)) {
-                if let Some(value) = profile.get(key) {
+        let profiles = self.profiles.iter();
+        let profiles = profiles.map(|(name, it)| (format!("profile {}", escape(name)), it));
+        let sessions = self.sign_on_sessions.iter().map(|it| (it.name.clone(), it));
+        for (header, section) in profiles.chain(sessions) {
+            text += &format!("[{header}]\n");
+            for key in section.settings.keys().filter(|key| is_plain_key(key)) {
+                if let Some(value) = section.get(key) {
                     text += &format!("{key} = {}\n", sdk_value(key, value));
                 }
             }
+        }
+        if let Some(url) = &self.sts_endpoint {
+            text += &format!("[services squorum]\nsts =\n  endpoint_url = {url}\n");
         }
         let files = EnvConfigFiles::builder();
         files.with_contents(EnvConfigFileKind::Config, text).build()

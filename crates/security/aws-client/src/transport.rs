@@ -1,186 +1,135 @@
-//! The HTTP client that the AWS SDK uses.
+//! Lets the AWS SDK use Squorum's HTTP client.
 
 use std::error::Error;
-use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use crate::http_client::{Address, ExchangeError, ProxySettings, default_port, exchange};
 use aws_smithy_runtime_api::client::http::{
-    HttpClient, HttpConnector, HttpConnectorFuture, HttpConnectorSettings, SharedHttpConnector,
+    HttpClient as SdkHttpClient, HttpConnector, HttpConnectorFuture, HttpConnectorSettings,
+    SharedHttpConnector,
 };
 use aws_smithy_runtime_api::client::orchestrator::{HttpRequest, HttpResponse};
 use aws_smithy_runtime_api::client::result::ConnectorError;
 use aws_smithy_runtime_api::client::runtime_components::RuntimeComponents;
 use aws_smithy_types::body::SdkBody;
 use bytes::Bytes;
-use http::Response;
 use http::header::{AUTHORIZATION, HOST};
-use http::{HeaderValue, Request};
-use squorum_tls::{CertificateError, ClientConfig, client_config};
+use http::{Method, Request};
+use squorum_outbound::{Address, ExchangeError, HttpClient};
 use tokio::time::timeout;
+
+use crate::variable;
 
 type BoxError = Box<dyn Error + Send + Sync>;
 
-const RESPONSE_BYTES_MAX: usize = 256 * 1024;
-/// The timeout to use when the SDK does not specify a read timeout.
-const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
+/// The domains of the partitions of AWS that have IAM Identity Center.
+const AWS_DOMAINS: [&str; 4] = [
+    ".amazonaws.com",
+    ".amazonaws.com.cn",
+    ".amazonaws.eu",
+    ".api.aws",
+];
 
-/// An HTTP client for the SDK that opens a new connection for each request. By default it trusts
-/// the system's CAs and uses no proxy.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct Transport {
-    /// The TLS configuration. It is loaded on first use, so that plain HTTP works on a system
-    /// without CA certificates.
-    tls: Arc<OnceLock<Arc<ClientConfig>>>,
-    /// If set, all requests are sent to this address regardless of their URL.
+    client: HttpClient,
+    /// If set, all requests except those for single sign-on go to this address.
     destination: Option<Address>,
-    proxies: Arc<ProxySettings>,
-    /// Maximum size of a response to the SDK, if it is not [`RESPONSE_BYTES_MAX`].
-    response_bytes_max: Option<usize>,
+    response_bytes_max: usize,
+    /// The timeout of an exchange, unless the SDK specifies a read timeout.
+    timeout: Duration,
+}
+
+impl From<HttpClient> for Transport {
+    fn from(client: HttpClient) -> Transport {
+        Transport {
+            client,
+            destination: None,
+            response_bytes_max: 256 * 1024,
+            timeout: Duration::from_secs(10),
+        }
+    }
 }
 
 impl Transport {
-    /// Returns a transport that verifies HTTPS servers with `tls`.
-    pub fn with_tls(tls: Arc<ClientConfig>) -> Transport {
-        Transport {
-            tls: Arc::new(OnceLock::from(tls)),
-            ..Transport::default()
-        }
-    }
-
-    /// Returns a transport that honors `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. It still reaches
-    /// loopback addresses and metadata services directly.
-    pub fn with_proxy_from_environment(mut self) -> Transport {
-        self.proxies = Arc::new(ProxySettings::from_environment());
-        self
-    }
-
     pub fn with_response_bytes_max(mut self, bytes: usize) -> Transport {
-        self.response_bytes_max = Some(bytes);
+        self.response_bytes_max = bytes;
         self
     }
 
-    /// Returns a transport that connects only to `destination`.
     pub(crate) fn only_to(mut self, destination: Address) -> Transport {
         self.destination = Some(destination);
         self
     }
 
-    fn tls(&self) -> Result<Arc<ClientConfig>, CertificateError> {
-        if let Some(tls) = self.tls.get() {
-            return Ok(Arc::clone(tls));
-        }
-        let loaded = client_config(None)?;
-        Ok(Arc::clone(self.tls.get_or_init(|| loaded)))
-    }
-
     async fn send(&self, request: HttpRequest) -> Result<HttpResponse, ConnectorError> {
-        let request = buffered(request).map_err(ConnectorError::user)?;
-        let bytes_max = self.response_bytes_max.unwrap_or(RESPONSE_BYTES_MAX);
-        let response = self.request(request, bytes_max).await;
-        let response = response.map_err(|error| match error {
-            TransportError::Invalid(error) => ConnectorError::user(error),
-            TransportError::Exchange(error) => ConnectorError::io(error.to_string().into()),
-        })?;
-        HttpResponse::try_from(response.map(SdkBody::from))
-            .map_err(|error| ConnectorError::other(error.into(), None))
-    }
-
-    /// Sends a request that has an absolute URI. The caller must apply a timeout.
-    pub async fn request(
-        &self,
-        request: Request<Bytes>,
-        response_bytes_max: usize,
-    ) -> Result<Response<Bytes>, TransportError> {
-        let (address, mut request) = split(request).map_err(TransportError::Invalid)?;
-        // A proxy may route by `Host`, so name the real destination unless the header is signed.
-        if let Some(destination) = self.destination.as_ref().filter(|it| **it != address)
-            && !request.headers().contains_key(AUTHORIZATION)
-            && let Ok(host) = HeaderValue::try_from(destination.authority())
-        {
-            request.headers_mut().insert(HOST, host);
+        let request = self.prepare(request).map_err(ConnectorError::user)?;
+        let response = self.client.exchange(request, self.response_bytes_max);
+        let response = timeout(self.timeout, response).await;
+        match response.map_err(|elapsed| ConnectorError::timeout(elapsed.into()))? {
+            Ok(response) => HttpResponse::try_from(response.map(SdkBody::from))
+                .map_err(|error| ConnectorError::other(error.into(), None)),
+            Err(error @ ExchangeError::Invalid(_)) => Err(ConnectorError::user(error.into())),
+            Err(error) => Err(ConnectorError::io(error.into())),
         }
-        let address = self.destination.clone().unwrap_or(address);
-        let proxy = self.proxies.proxy_for(&address);
-        let proxy = proxy.map_err(|error| TransportError::Invalid(error.into()))?;
-        let is_proxy_encrypted = proxy.as_ref().is_some_and(|it| it.address.is_encrypted);
-        let is_encrypted = address.is_encrypted || is_proxy_encrypted;
-        let tls = is_encrypted.then(|| self.tls()).transpose();
-        let tls = tls.map_err(|error| TransportError::Invalid(error.into()))?;
-        Ok(match proxy {
-            Some(proxy) => {
-                Box::pin(proxy.exchange(&address, tls, request, response_bytes_max)).await?
+    }
+
+    fn prepare(&self, request: HttpRequest) -> Result<Request<Bytes>, BoxError> {
+        let (head, body) = request.try_into_http1x()?.into_parts();
+        let body = body.bytes().ok_or("streaming bodies are not supported")?;
+        let mut request = Request::from_parts(head, Bytes::copy_from_slice(body));
+        let server =
+            Address::of(request.uri()).ok_or("the URL must start with http:// or https://")?;
+        if let Some(own_variable) = sign_on_variable(&request) {
+            // `AWS_ENDPOINT_URL` usually names a Squorum cluster, but the SDK applies it everywhere.
+            let is_aws = AWS_DOMAINS.iter().any(|it| server.host.ends_with(it));
+            if !is_aws && variable(own_variable).is_none() {
+                return Err(format!(
+                    "refusing to send the single sign-on token to {server}; unset AWS_ENDPOINT_URL \
+                     and the profile's endpoint_url, or set {own_variable}"
+                )
+                .into());
             }
-            None => exchange(&address, tls, request, response_bytes_max).await?,
-        })
+        } else if let Some(destination) = self.destination.as_ref().filter(|it| **it != server) {
+            // A signature covers the original host.
+            if request.headers().contains_key(AUTHORIZATION) {
+                let host = server.host_header().try_into()?;
+                request.headers_mut().entry(HOST).or_insert(host);
+            }
+            *request.uri_mut() = destination.locate(request.uri())?;
+        }
+        Ok(request)
     }
 }
 
-#[derive(Debug, thiserror::Error)]
-pub enum TransportError {
-    /// The request was not sent, because its URI, the proxy or the CA certificates are invalid.
-    #[error("{0}")]
-    Invalid(BoxError),
-    #[error(transparent)]
-    Exchange(#[from] ExchangeError),
+/// If a request carries a token of IAM Identity Center, returns the variable for its endpoint.
+fn sign_on_variable(request: &Request<Bytes>) -> Option<&'static str> {
+    if request.headers().contains_key("x-amz-sso_bearer_token") {
+        return Some("AWS_ENDPOINT_URL_SSO");
+    }
+    let is_refresh = request.method() == Method::POST
+        && request.uri().path().ends_with("/token")
+        && !request.headers().contains_key(AUTHORIZATION);
+    is_refresh.then_some("AWS_ENDPOINT_URL_SSO_OIDC")
 }
 
-fn buffered(request: HttpRequest) -> Result<Request<Bytes>, BoxError> {
-    let (head, body) = request.try_into_http1x()?.into_parts();
-    let body = body.bytes().ok_or("streaming bodies are not supported")?;
-    Ok(Request::from_parts(head, Bytes::copy_from_slice(body)))
-}
-
-/// Extracts the server's address from a request's absolute URI, and rewrites the URI to contain
-/// only the path and query.
-fn split(request: Request<Bytes>) -> Result<(Address, Request<Bytes>), BoxError> {
-    let (mut head, body) = request.into_parts();
-    let scheme = head.uri.scheme_str().unwrap_or_default();
-    let authority = head.uri.authority().ok_or("the URL has no host")?;
-    let address = Address::parse(&format!("{scheme}://{authority}"), default_port)
-        .ok_or("the URL must start with http:// or https://")?;
-    // Leave the default port out of the `Host` header, because the SigV4 signature is computed
-    // without it.
-    let host = match address.port == default_port(address.is_encrypted) {
-        true => address.host.clone(),
-        false => address.authority(),
-    };
-    head.headers
-        .entry(HOST)
-        .or_insert(HeaderValue::from_str(&host)?);
-    let target = head.uri.path_and_query();
-    head.uri = target.map_or("/", |target| target.as_str()).parse()?;
-    Ok((address, Request::from_parts(head, body)))
-}
-
-impl HttpClient for Transport {
+impl SdkHttpClient for Transport {
     fn http_connector(
         &self,
         settings: &HttpConnectorSettings,
         _components: &RuntimeComponents,
     ) -> SharedHttpConnector {
         let connect = settings.connect_timeout().unwrap_or_default();
-        let deadline = settings.read_timeout().map(|read| connect + read);
-        SharedHttpConnector::new(Connector {
-            transport: self.clone(),
-            deadline: deadline.unwrap_or(DEFAULT_TIMEOUT),
+        let timeout = settings.read_timeout().map(|read| connect + read);
+        SharedHttpConnector::new(Transport {
+            timeout: timeout.unwrap_or(self.timeout),
+            ..self.clone()
         })
     }
 }
 
-#[derive(Clone, Debug)]
-struct Connector {
-    transport: Transport,
-    deadline: Duration,
-}
-
-impl HttpConnector for Connector {
+impl HttpConnector for Transport {
     fn call(&self, request: HttpRequest) -> HttpConnectorFuture {
-        let connector = self.clone();
-        HttpConnectorFuture::new(async move {
-            timeout(connector.deadline, connector.transport.send(request))
-                .await
-                .map_err(|elapsed| ConnectorError::timeout(elapsed.into()))?
-        })
+        let transport = self.clone();
+        HttpConnectorFuture::new(async move { transport.send(request).await })
     }
 }

@@ -1,13 +1,13 @@
 //! Resolves the AWS credentials and region for CLI commands.
 //!
 //! They are read from the environment and from the selected profile, which may use
-//! `credential_process` or `role_arn`. Instance and container metadata are never used. Roles are
+//! `credential_process`, `role_arn` or single sign-on.
+//! Instance and container metadata are never used. Roles are
 //! always assumed through a Squorum endpoint, never through AWS.
 
 use std::error::Error;
 use std::time::Duration;
 
-use crate::http_client::Address;
 use aws_config::Region;
 use aws_config::credential_process::CredentialProcessProvider;
 use aws_config::environment::{
@@ -20,6 +20,7 @@ use aws_config::retry::RetryConfig;
 use aws_credential_types::Credentials;
 use aws_credential_types::provider::error::CredentialsError;
 use aws_credential_types::provider::{ProvideCredentials, future};
+use squorum_outbound::Address;
 use thiserror::Error;
 
 use crate::profiles::{Profiles, variable};
@@ -69,9 +70,9 @@ pub async fn profile_credentials(
     sts: &Address,
     transport: Transport,
 ) -> Result<Option<Credentials>, ProfileCredentialsError> {
-    // Setting `endpoint_url` is not enough, because environment variables can override it. Below,
+    // Setting the endpoint is not enough, because environment variables can override it. Below,
     // we also restrict the transport so that it can only connect to this address.
-    profiles.set("endpoint_url", sts.to_string());
+    profiles.set_sts_endpoint(sts.to_string());
     let config = provider_config(region, sts, transport);
     let provider = ProfileFileCredentialsProvider::builder()
         .configure(&config)

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use http::header::{ACCEPT, AUTHORIZATION, USER_AGENT};
 use http::{Request, StatusCode};
 use serde::Deserialize;
-use squorum_aws_client::Transport;
+use squorum_outbound::{ClientSettings, HttpClient, Route};
 use squorum_tls::client_config;
 use tokio::task::spawn_blocking;
 
@@ -73,17 +73,22 @@ impl Discovery {
 
 /// A client for one fetch. It is not reused, because Kubernetes rotates the token and the CA.
 struct Client {
-    transport: Transport,
+    http: HttpClient,
     bearer_token: Option<Vec<u8>>,
 }
 
 impl Client {
     fn open(settings: &Issuer) -> Result<Client, IssuerError> {
+        let tls = (settings.ca_file.as_deref()).map(|path| client_config(Some(path)));
+        let mut http = ClientSettings {
+            tls: tls.transpose()?,
+            ..ClientSettings::default()
+        };
+        if let KeySource::Kubernetes { .. } = settings.keys {
+            http.route = Route::Direct;
+        }
         Ok(Client {
-            transport: match &settings.ca_file {
-                Some(path) => Transport::with_tls(client_config(Some(path))?),
-                None => Transport::default(),
-            },
+            http: HttpClient::new(http),
             bearer_token: settings
                 .bearer_token_file
                 .as_deref()
@@ -108,7 +113,7 @@ impl Client {
         let request = request
             .body(Bytes::new())
             .map_err(|error| failed(url, error))?;
-        let response = Box::pin(self.transport.request(request, DOCUMENT_BYTES_MAX)).await;
+        let response = self.http.exchange(request, DOCUMENT_BYTES_MAX).await;
         let response = response.map_err(|error| failed(url, error))?;
         match response.status() {
             StatusCode::OK => Ok(response.into_body()),

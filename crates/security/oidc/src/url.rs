@@ -2,7 +2,7 @@ use std::fmt;
 use std::net::IpAddr;
 
 use http::Uri;
-use squorum_aws_client::http_client::Address;
+use squorum_outbound::Address;
 
 use crate::IssuerError;
 

@@ -1,11 +1,13 @@
 use std::fmt;
-use std::fmt::Write as _;
+use std::io::Write;
 
-use time::{Date, Month, UtcDateTime};
+use jiff::SignedDuration;
+use jiff::civil::{DateTime, date};
 
-const MONTHS: [&str; 12] = [
-    "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec",
-];
+const UNIX_EPOCH: DateTime = date(1970, 1, 1).at(0, 0, 0, 0);
+const FORMAT: &str = "%Y%m%dT%H%M%SZ";
+/// An HTTP date, without the day of the week and the zone.
+const HTTP_FORMAT: &str = "%d %b %Y %H:%M:%S";
 
 /// A SigV4 timestamp with a resolution of one second, such as `20260102T030405Z`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -17,81 +19,39 @@ impl AmzDate {
     /// Formats the timestamp for `X-Amz-Date`. The first eight characters are the date used in the
     /// credential scope.
     pub fn text(self) -> [u8; 16] {
-        let [year, month, day, hour, minute, second] = self.fields();
-        let mut text = *b"00000000T000000Z";
-        let two_digits = [
-            (0, year / 100),
-            (2, year),
-            (4, month),
-            (6, day),
-            (9, hour),
-            (11, minute),
-            (13, second),
-        ];
-        for (place, number) in two_digits {
-            text[place] = b'0' + (number / 10 % 10) as u8;
-            text[place + 1] = b'0' + (number % 10) as u8;
-        }
+        let mut text = [0; 16];
+        // Every time has exactly this length.
+        let _ = write!(&mut text[..], "{self}");
         text
     }
 
     /// Parses the value of an `X-Amz-Date` or `Date` header, such as `20260102T030405Z` or
     /// `Fri, 02 Jan 2026 03:04:05 GMT`.
     pub(crate) fn parse(text: &str) -> Option<AmzDate> {
-        let number = |place: std::ops::Range<usize>| {
-            let digits = text.get(place)?;
-            let is_number = digits.bytes().all(|byte| byte.is_ascii_digit());
-            is_number.then(|| digits.parse().ok()).flatten()
+        let (format, text) = match text.get(25..) {
+            // Python formats UTC as `-0000`.
+            Some(" GMT" | " -0000" | " +0000") => (HTTP_FORMAT, text.get(5..25)?),
+            _ if text.len() == 16 && text.bytes().all(|it| it.is_ascii_alphanumeric()) => {
+                (FORMAT, text)
+            }
+            _ => return None,
         };
-        if let (16, Some("T"), Some("Z")) = (text.len(), text.get(8..9), text.get(15..)) {
-            let places = [0..4, 4..6, 6..8, 9..11, 11..13, 13..15];
-            return AmzDate::from_fields(all(places.map(number))?);
+        // jiff would read a leap second as the second before it, which is not what was signed.
+        if text.trim_end_matches('Z').ends_with("60") {
+            return None;
         }
-        let month = MONTHS
-            .iter()
-            .position(|name| text.get(8..11) == Some(name))?;
-        // Accept `-0000` as well, because that is how Python formats UTC.
-        let is_utc = matches!(text.get(25..)?, " GMT" | " -0000" | " +0000");
-        let [day, year, hour, minute, second] =
-            all([5..7, 12..16, 17..19, 20..22, 23..25].map(number))?;
-        let date = AmzDate::from_fields([year, month as u64 + 1, day, hour, minute, second]);
-        date.filter(|_| is_utc)
-    }
-
-    /// Builds a timestamp from calendar fields. Returns `None` if the fields are invalid or the
-    /// time is before 1970.
-    fn from_fields(fields: [u64; 6]) -> Option<AmzDate> {
-        let [year, month, day, hour, minute, second] = fields;
-        let narrow = |number: u64| u8::try_from(number).ok();
-        let month = Month::try_from(narrow(month)?).ok()?;
-        let date = Date::from_calendar_date(year.try_into().ok()?, month, narrow(day)?).ok()?;
-        let time = date.with_hms(narrow(hour)?, narrow(minute)?, narrow(second)?);
-        let unix_seconds = time.ok()?.as_utc().unix_timestamp().try_into().ok()?;
+        let since_epoch = (DateTime::strptime(format, text).ok()?).duration_since(UNIX_EPOCH);
+        let unix_seconds = since_epoch.as_secs().try_into().ok()?;
         Some(AmzDate { unix_seconds })
     }
-
-    /// Returns the year, month, day, hour, minute and second. Times after the year 9999 are clamped
-    /// to the end of that year.
-    fn fields(self) -> [u64; 6] {
-        let seconds = i64::try_from(self.unix_seconds).unwrap_or(i64::MAX);
-        let time = UtcDateTime::from_unix_timestamp(seconds).unwrap_or(UtcDateTime::MAX);
-        let (year, month, day) = time.to_calendar_date();
-        let (hour, minute, second) = time.as_hms();
-        let [month, day, hour, minute, second] =
-            [u8::from(month), day, hour, minute, second].map(u64::from);
-        [year.unsigned_abs().into(), month, day, hour, minute, second]
-    }
 }
 
-fn all<const COUNT: usize>(numbers: [Option<u64>; COUNT]) -> Option<[u64; COUNT]> {
-    let all = numbers.iter().all(Option::is_some);
-    all.then(|| numbers.map(Option::unwrap_or_default))
-}
-
+/// A time after the year 9999 is clamped to the end of that year.
 impl fmt::Display for AmzDate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut text = self.text().into_iter().map(char::from);
-        text.try_for_each(|character| f.write_char(character))
+        let seconds = i64::try_from(self.unix_seconds).unwrap_or(i64::MAX);
+        let time = UNIX_EPOCH.saturating_add(SignedDuration::from_secs(seconds));
+        time.strftime(FORMAT).fmt(f)
     }
 }
 

@@ -5,8 +5,8 @@ use std::net::{Ipv4Addr, SocketAddr, ToSocketAddrs};
 use std::str::FromStr;
 
 use serde::Deserialize;
-use squorum_aws_client::http_client::Address;
 use squorum_http::Listener;
+use squorum_outbound::Address;
 
 /// An address to listen on. A host name is resolved once, when the setting is parsed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]

@@ -26,10 +26,10 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use squorum_aws_client::http_client::Address;
 use squorum_functions::PushSettings;
 use squorum_http::Ingress;
 use squorum_node::{RebalanceOptions, ReplicationFactor};
+use squorum_outbound::Address;
 use squorum_pipeline::AllowedHosts;
 use squorum_tls::PairFiles;
 use squorum_types::TimeLimits;

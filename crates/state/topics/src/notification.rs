@@ -15,7 +15,7 @@ use squorum_proto::push::QueuedNotification;
 use squorum_proto::queue::Addressee;
 use squorum_proto::topic::{Notification, Signature};
 use squorum_types::service::QueueInfo;
-use squorum_types::{MessageEnvelope, MessageId, Timestamp, calendar};
+use squorum_types::{MessageEnvelope, MessageId, Timestamp};
 
 use crate::{
     Publication, SERVICE_PRINCIPAL, SignatureVersion, Signer, SigningError, SubscriptionId,
@@ -301,5 +301,5 @@ fn object(lines: &[String]) -> String {
 
 /// Formats a timestamp as ISO 8601 with millisecond precision.
 fn timestamp(at_ms: u64) -> String {
-    calendar::iso_8601_with_milliseconds(Timestamp(at_ms).to_utc_or_epoch())
+    Timestamp(at_ms).iso_8601_with_milliseconds()
 }

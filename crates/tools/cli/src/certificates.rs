@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use squorum_client::RequestError;
 use squorum_client::output::{OutputArguments, print_result};
 use squorum_tls::{CaError, CertificateAuthority};
-use squorum_types::calendar::iso_8601;
+use squorum_types::Timestamp;
 use time::OffsetDateTime;
 
 const AFTER_HELP: &str = "\
@@ -70,7 +70,7 @@ fn issue(arguments: &CertificatesArguments) -> Result<(Value, String), CaError> 
     let document = json!({
         "directory": directory.to_string(),
         "hosts": arguments.hosts,
-        "expires_at": iso_8601(issued.expires_at),
+        "expires_at": Timestamp(issued.expires_at.unix_timestamp().unsigned_abs() * 1000).iso_8601(),
         "is_new_ca": ca.is_new,
     });
     let text = format!(

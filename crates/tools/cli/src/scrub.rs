@@ -13,7 +13,6 @@ use squorum_client::signals::exit_with_advice;
 use squorum_client::transport::TIMEOUT;
 use squorum_client::{RequestError, table};
 use squorum_types::Timestamp;
-use squorum_types::calendar::iso_8601;
 
 use crate::backoff::retry;
 
@@ -116,7 +115,7 @@ fn is_clean(overview: &ScrubOverview) -> bool {
 }
 
 pub(crate) fn time(at_ms: u64) -> String {
-    iso_8601(Timestamp(at_ms).to_utc_or_epoch())
+    Timestamp(at_ms).iso_8601()
 }
 
 fn describe(overview: &ScrubOverview) -> String {

@@ -2,19 +2,19 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, OnceLock, PoisonError};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime};
 
 use http::request::Parts;
-use squorum_aws_client::http_client::Address;
 use squorum_aws_client::{
     ProfileCredentialsError, Profiles, ProfilesError, Transport, WebIdentityError,
     environment_credentials, expand_home, parse_ini, profile_credentials, user_region, variable,
     web_identity_credentials,
 };
 use squorum_encryption::secret_file;
+use squorum_outbound::{Address, HttpClient, default_port};
 use squorum_sigv4::Credentials;
 use squorum_tls::{CertificateError, client_config};
-use squorum_types::{AccountId, Region};
+use squorum_types::{AccountId, Region, Timestamp};
 use thiserror::Error;
 
 use crate::block_on;
@@ -70,7 +70,10 @@ impl Signer {
     pub fn load(sts: &Address, ca: Option<&Path>) -> Result<Option<Signer>, CredentialsError> {
         let mut cached = CACHED.lock().unwrap_or_else(PoisonError::into_inner);
         if !cached.as_ref().is_some_and(Signer::is_fresh) {
-            *cached = block_on(Box::pin(resolve(None, sts, ca)))??;
+            match block_on(Box::pin(resolve(None, sts, ca)))? {
+                Err(_) if cached.as_ref().is_some_and(Signer::is_valid) => {}
+                loaded => *cached = loaded?,
+            }
         }
         Ok(cached.clone())
     }
@@ -116,6 +119,11 @@ impl Signer {
         }
     }
 
+    /// Returns `false` if the credentials have expired. Until then, they outlast a failed refresh.
+    pub(crate) fn is_valid(&self) -> bool {
+        (self.expires_at).is_none_or(|expiry| expiry > SystemTime::now())
+    }
+
     /// Returns `false` if the credentials are about to expire.
     pub fn is_fresh(&self) -> bool {
         let soon = SystemTime::now() + REFRESH_MARGIN;
@@ -131,8 +139,7 @@ pub(crate) fn sign(
     region: &Region,
     service: &str,
 ) {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH);
-    let now_ms = now.unwrap_or_default().as_millis() as u64;
+    let Timestamp(now_ms) = SystemTime::now().into();
     squorum_sigv4::sign(head, body, key, region.as_str(), service, now_ms);
 }
 
@@ -150,10 +157,10 @@ async fn resolve(
     {
         Some(found) => Some(found),
         None => {
-            let transport = match ca.filter(|_| sts.is_encrypted) {
-                Some(ca) => Transport::with_tls(client_config(Some(ca))?),
-                None => Transport::default(),
-            };
+            let tls = ca
+                .filter(|_| sts.is_encrypted)
+                .map(|ca| client_config(Some(ca)));
+            let transport = Transport::from(HttpClient::trusting(tls.transpose()?));
             let warn = |error| complain(format!("squorum: warning: {error}"));
             match profile_credentials(profiles?, region.as_str(), sts, transport.clone()).await? {
                 None if profile.is_none() => {
@@ -213,7 +220,7 @@ pub fn configured_endpoint(service_variable: &str) -> Option<String> {
 
 /// Parses an endpoint URL. As in the AWS SDKs, the port defaults to 80 for HTTP and 443 for HTTPS.
 pub fn endpoint_address(url: &str) -> Option<Address> {
-    Address::parse(url, |is_encrypted| if is_encrypted { 443 } else { 80 })
+    Address::parse(url, default_port)
 }
 
 /// Returns the scheme, the host and the port of a URL that may have a path.

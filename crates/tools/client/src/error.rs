@@ -1,9 +1,8 @@
 //! The error of a command that sends requests to a node.
 
-use std::io;
 use std::time::Duration;
 
-use squorum_aws_client::http_client::{Address, ExchangeError};
+use squorum_outbound::{Address, ExchangeError};
 use squorum_tls::CertificateError;
 use squorum_types::printable;
 use thiserror::Error;
@@ -16,15 +15,15 @@ pub const CREDENTIALS_HINT: &str = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_
 #[derive(Debug, Error)]
 pub enum RequestError {
     #[error("cannot connect to {0}: {1}")]
-    Connect(Address, #[source] io::Error),
+    Connect(Address, String),
     #[error("TLS handshake with {} failed: {}{}", .0, .1, ca_hint(.1))]
-    Tls(Address, #[source] io::Error),
+    Tls(Address, String),
     #[error("cannot load the CA certificates for {0}: {1}")]
     Certificate(Address, #[source] Box<CertificateError>),
     #[error("no response from {} within {} s", .0, .1.as_secs_f64())]
     TimedOut(Address, Duration),
     #[error("the connection to {0} failed: {1}")]
-    ConnectionLost(Address, #[source] hyper::Error),
+    ConnectionLost(Address, String),
     #[error("invalid response from {}: {}", .0, printable::line(.1))]
     InvalidResponse(Address, String),
     #[error("{0} is an SQS port, but this command needs the node's admin port (9325 by default)")]
@@ -64,9 +63,8 @@ impl RequestError {
             ExchangeError::Connect(error) => RequestError::Connect(address, error),
             ExchangeError::Tls(error) => RequestError::Tls(address, error),
             ExchangeError::ConnectionLost(error) => RequestError::ConnectionLost(address, error),
-            ExchangeError::InvalidResponse(reason) => {
-                RequestError::InvalidResponse(address, reason)
-            }
+            ExchangeError::Invalid(reason) => RequestError::Other(reason),
+            ExchangeError::TooLarge(_) => RequestError::InvalidResponse(address, error.to_string()),
         }
     }
 
@@ -118,8 +116,8 @@ fn indented(message: &str) -> String {
     message.replace('\n', "\n  ")
 }
 
-fn ca_hint(error: &io::Error) -> &'static str {
-    match error.to_string().contains("UnknownIssuer") {
+fn ca_hint(error: &str) -> &'static str {
+    match error.contains("UnknownIssuer") {
         true => "; use --ca to specify the CA that signed the node's certificate",
         false => "",
     }

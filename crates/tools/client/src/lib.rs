@@ -36,7 +36,7 @@ pub mod signals;
 pub mod table;
 pub mod transport;
 
-pub use squorum_aws_client::http_client::Address;
+pub use squorum_outbound::Address;
 
 pub use self::error::{CREDENTIALS_HINT, RequestError};
-pub use self::runtime::block_on;
+pub use self::runtime::{block_on, block_on_request};

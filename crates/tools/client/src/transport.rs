@@ -1,20 +1,23 @@
-//! Sends one HTTP request over a new connection, with a single deadline for the whole exchange.
+//! Sends one HTTP request with a single deadline for the whole exchange.
 //!
 //! The request runs on the calling thread. This keeps `squorum health` cheap, which matters because a
 //! container runtime starts it every few seconds.
 
-use std::path::PathBuf;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
 use http::Request;
+use parking_lot::Mutex;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use squorum_admin_api::identity::{IDENTITY_HEADER, NodeIdentity};
-use squorum_aws_client::http_client as client;
-use squorum_tls::client_config;
+use squorum_outbound::{ClientSettings, ExchangeError, HttpClient, Route};
+use squorum_tls::{CertificateError, client_config};
 
 use crate::credentials::endpoint_address;
-use crate::{Address, RequestError, block_on};
+use crate::{Address, RequestError, block_on_request};
 
 /// The default request timeout.
 ///
@@ -54,24 +57,52 @@ impl NodeResponse {
     }
 }
 
+/// The connection pools of this process, by CA file.
+static CLIENTS: Mutex<BTreeMap<Option<PathBuf>, HttpClient>> = Mutex::new(BTreeMap::new());
+static IGNORES_PROXIES: AtomicBool = AtomicBool::new(false);
+
+/// Makes this process connect directly, because it talks only to the peers of a node.
+pub fn ignore_proxies() {
+    IGNORES_PROXIES.store(true, Ordering::Relaxed);
+}
+
+/// Returns the client that trusts the CAs in the file `ca`, or else the system's.
+pub(crate) fn shared_client(ca: Option<&Path>) -> Result<HttpClient, CertificateError> {
+    let (mut clients, key) = (CLIENTS.lock(), ca.map(Path::to_owned));
+    if let Some(client) = clients.get(&key) {
+        return Ok(client.clone());
+    }
+    let mut settings = ClientSettings {
+        tls: ca.map(|ca| client_config(Some(ca))).transpose()?,
+        ..ClientSettings::default()
+    };
+    if IGNORES_PROXIES.load(Ordering::Relaxed) {
+        settings.route = Route::Direct;
+    }
+    Ok(clients
+        .entry(key)
+        .or_insert(HttpClient::new(settings))
+        .clone())
+}
+
 /// Sends an HTTP request to a node and returns the response. The timeout applies even if the node
 /// or the DNS lookup hangs.
 pub fn exchange(
     address: &Address,
     tls: &TlsArguments,
-    request: Request<Bytes>,
+    mut request: Request<Bytes>,
     timeout: Duration,
 ) -> Result<NodeResponse, RequestError> {
-    let config = address
-        .is_encrypted
-        .then(|| client_config(tls.ca.as_deref()));
-    let config = config
-        .transpose()
+    let ca = tls.ca.as_deref().filter(|_| address.is_encrypted);
+    let client = shared_client(ca)
         .map_err(|error| RequestError::Certificate(address.clone(), Box::new(error)))?;
-    let result = block_on(async {
-        let response = client::exchange(address, config, request, RESPONSE_BYTES_MAX);
-        tokio::time::timeout(timeout, response).await
-    });
+    *request.uri_mut() = address.locate(request.uri()).map_err(RequestError::other)?;
+    let response = client.exchange(request, RESPONSE_BYTES_MAX);
+    let result = block_on_request(async { tokio::time::timeout(timeout, response).await });
+    if let Ok(Ok(Err(ExchangeError::Tls(_)))) = result {
+        // The CA file may have been replaced, so read it again for the next request.
+        CLIENTS.lock().clear();
+    }
     let address = address.clone();
     match result {
         Ok(Ok(Ok(response))) => Ok(NodeResponse {
@@ -83,7 +114,7 @@ pub fn exchange(
         }),
         Ok(Ok(Err(error))) => Err(RequestError::of_exchange(address, error)),
         Ok(Err(_elapsed)) => Err(RequestError::TimedOut(address, timeout)),
-        Err(error) => Err(RequestError::Connect(address, error)),
+        Err(error) => Err(RequestError::Connect(address, error.to_string())),
     }
 }
 

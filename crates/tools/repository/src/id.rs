@@ -3,7 +3,6 @@ use std::str::FromStr;
 
 use squorum_backup::Digest;
 use squorum_types::Timestamp;
-use squorum_types::calendar::iso_8601_with_milliseconds;
 use thiserror::Error;
 
 const DIGEST_CHARACTERS: usize = 8;
@@ -43,7 +42,7 @@ impl BackupId {
 }
 
 fn compact(time: Timestamp) -> String {
-    let mut text = iso_8601_with_milliseconds(time.to_utc_or_epoch());
+    let mut text = time.iso_8601_with_milliseconds();
     text.retain(|character| character.is_ascii_alphanumeric());
     text
 }

@@ -5,12 +5,9 @@ mod retry_delay;
 #[cfg(test)]
 mod tests;
 
-use time::OffsetDateTime;
-use time::format_description::well_known::Rfc3339;
-
 pub use self::rate::Rate;
 pub use self::retry_delay::RetryDelay;
-use crate::calendar::iso_8601;
+use crate::calendar::parse_time;
 use crate::limits::IN_FLIGHT_MAX;
 use crate::{QueueTags, Timestamp};
 
@@ -151,7 +148,7 @@ impl Controls {
         match control {
             Control::RetryDelay => self.retry_delay.map(|it| it.to_string()),
             Control::Paused => self.paused_until.map(|until| match until.to_utc() {
-                Some(time) => iso_8601(time),
+                Some(_) => until.iso_8601(),
                 None => "true".to_owned(),
             }),
             Control::MaxRate => self.limits.rate.map(|it| it.to_string()),
@@ -181,9 +178,9 @@ fn parse_pause(text: &str) -> Result<Option<Timestamp>, ControlError> {
     if let Ok(is_paused) = text.to_ascii_lowercase().parse::<bool>() {
         return Ok(is_paused.then_some(UNTIL_RESUMED));
     }
-    let end = OffsetDateTime::parse(text, &Rfc3339).map_err(|_| {
-        ControlError("must be true, false, or an end time such as 2027-01-31T18:00:00Z")
-    })?;
-    let end_ms = u64::try_from(end.unix_timestamp_nanos() / 1_000_000).ok();
+    let end = parse_time(text).ok_or(ControlError(
+        "must be true, false, or an end time such as 2027-01-31T18:00:00Z",
+    ))?;
+    let end_ms = u64::try_from(end.as_millis()).ok();
     Ok(end_ms.filter(|ms| *ms > 0).map(Timestamp))
 }

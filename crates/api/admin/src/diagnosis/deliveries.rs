@@ -5,7 +5,6 @@ use squorum_admin_api::topics::SubscriptionProblem;
 use squorum_proto::push::{DropReport, JobReport};
 use squorum_schedules::GroupArn;
 use squorum_topics::SubscriptionArn;
-use squorum_types::calendar::iso_8601;
 use squorum_types::{QueueArn, Timestamp};
 
 use super::text::{argument, count};
@@ -64,7 +63,7 @@ fn of_dropped_notifications(drops: &DropReport) -> Diagnosis {
     let cause = format!(
         "{} {verb} dropped, most recently at {} because {}.",
         count(drops.count, "notification"),
-        iso_8601(Timestamp(drops.last_at_ms).to_utc_or_epoch()),
+        Timestamp(drops.last_at_ms).iso_8601(),
         drops.reason
     );
     let next_step = "Repair the subscriber, and give the subscription a working dead-letter queue. \

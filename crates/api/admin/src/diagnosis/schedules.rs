@@ -4,7 +4,6 @@ use squorum_admin_api::problems::{Diagnosis, Problem};
 use squorum_proto::push::{DropReport, JobReport};
 use squorum_schedules::GroupArn;
 use squorum_types::Timestamp;
-use squorum_types::calendar::iso_8601;
 
 use super::text::count;
 
@@ -34,7 +33,7 @@ pub(super) fn of_drops(group: &GroupArn, drops: &DropReport) -> Diagnosis {
         "The schedule group {} has dropped or skipped {}, most recently at {} because {}.",
         group.name(),
         count(drops.count, "run"),
-        iso_8601(Timestamp(drops.last_at_ms).to_utc_or_epoch()),
+        Timestamp(drops.last_at_ms).iso_8601(),
         drops.reason.trim_end_matches('.')
     );
     let next_step = "If runs failed, repair the schedule's target or role, and give it a dead-letter \

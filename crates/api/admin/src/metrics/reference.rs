@@ -64,6 +64,8 @@ const SECTIONS: &[(&str, &str, &str)] = &[
         "A series exists for as long as its [problem](../operate/inspecting-queues.md#problems) \
          does. Every node reports the 500 most serious problems of the whole cluster, so take the \
          minimum over all nodes. The `group` label is the affected FIFO message group, if any."),
+    ("squorum_task_errors_total", "Background tasks",
+        "`squorum status --output json` shows the state and the last error of each task."),
     ("squorum_connections", "Connections and requests",
         "These metrics cover the SQS port."),
     ("squorum_topic_messages_published_total", "Topics",
@@ -134,6 +136,7 @@ fn complete_scrape() -> Scrape {
     // fails to compile until the group is added to the reference page.
     Scrape {
         problems: sample.problems,
+        tasks: sample.tasks,
         version: "",
         ready: true,
         process: ProcessMetrics::read(),

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use squorum_admin_api::status::TaskState;
 use squorum_aws::ResponseClass;
 use squorum_management::{
     DeliveryCounts, EncryptionObservation, GroupObservation, LogObservation, MemberCounts,
@@ -161,6 +162,13 @@ fn sample_problems() -> Vec<ResourceProblem> {
 pub(super) fn sample_scrape() -> Scrape {
     Scrape {
         problems: sample_problems(),
+        tasks: vec![TaskStatus {
+            name: "checkpointer".to_owned(),
+            state: TaskState::Running,
+            errors: 0,
+            last_error: None,
+            last_error_age_ms: None,
+        }],
         certificate: None,
         cluster_certificate: None,
         lost_lines: LostLines::default(),

@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 
 use squorum_admin_api::functions::{Delivery, DeliveryState};
 use squorum_functions::has_problem;
-use squorum_management::ManagedNode;
-use squorum_management::QueueMessages;
+use squorum_management::{ManagedNode, QueueMessages};
 use squorum_proto::push::JobReport;
 use squorum_topics::{SubscriptionArn, Topics, delivery_queue};
 use squorum_types::service::ServiceError;

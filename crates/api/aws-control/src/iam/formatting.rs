@@ -3,7 +3,7 @@
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use squorum_proto::identity::Tag;
-use squorum_types::{Timestamp, calendar};
+use squorum_types::Timestamp;
 
 /// The characters to percent-encode, following RFC 3986. Plus signs must be encoded, or Terraform
 /// would decode them as spaces.
@@ -21,8 +21,9 @@ pub(crate) fn document(text: &str) -> Value {
 /// Formats a timestamp in the form `2026-01-02T03:04:05Z`. Returns null if the timestamp is out of
 /// range.
 pub(crate) fn time(milliseconds: u64) -> Value {
-    let time = Timestamp(milliseconds).to_utc();
-    time.map_or(Value::Null, |time| calendar::iso_8601(time).into())
+    let time = Timestamp(milliseconds);
+    time.to_utc()
+        .map_or(Value::Null, |_| time.iso_8601().into())
 }
 
 /// Formats a permissions boundary. Returns null if `arn` is empty.

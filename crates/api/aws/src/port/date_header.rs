@@ -1,6 +1,8 @@
 //! Generates the `Date` header for responses. The date comes from the same clock that is used to
 //! verify signatures, so clients can use it to correct for clock skew.
 
+use std::time::{Duration, UNIX_EPOCH};
+
 use http::HeaderValue;
 use parking_lot::Mutex;
 use squorum_types::Timestamp;
@@ -21,7 +23,10 @@ impl DateHeader {
         {
             return Some(header.clone());
         }
-        let date = httpdate::fmt_http_date(now.to_utc()?.into());
+        let date = httpdate::fmt_http_date(
+            now.to_utc()
+                .map(|_| UNIX_EPOCH + Duration::from_millis(now.0))?,
+        );
         let header = HeaderValue::try_from(date).ok()?;
         *cached = Some((second, header.clone()));
         Some(header)

@@ -10,13 +10,12 @@ use futures::future::BoxFuture;
 use http::request::Parts;
 use http::{Extensions, HeaderName, HeaderValue, Request, Response, StatusCode};
 use hyper::body::Incoming;
-use squorum_aws_client::http_client::spelled_headers;
 use squorum_aws_protocol::{self as protocol, BODY_BYTES_MAX, protocol_of};
 use squorum_http::{
     BindError, Connection, Handler, Ingress, LimitCounts, Limits, RequestBodyError, ResponseBody,
 };
-use squorum_pipeline::Backend;
-use squorum_pipeline::Pipeline;
+use squorum_outbound::spelled_headers;
+use squorum_pipeline::{Backend, Pipeline};
 use squorum_schedules::Targets;
 use squorum_topics::{SubscriptionArn, TopicArn};
 use squorum_types::Entropy;

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use squorum_proto::backup::DamagedMessage;
 use squorum_proto::cluster::ScrubReport;
 use squorum_status::ScrubStatus;
-use squorum_types::calendar::iso_8601;
 use squorum_types::{NodeId, Timestamp};
 
 use super::build::StatusInput;
@@ -115,7 +114,7 @@ fn name(message: &DamagedMessage) -> String {
     } else {
         "in"
     };
-    let sent_at = iso_8601(Timestamp(message.sent_at_ms).to_utc_or_epoch());
+    let sent_at = Timestamp(message.sent_at_ms).iso_8601();
     format!(
         "{} {place} {} ({group}sent {sent_at})",
         message.id, message.queue_arn

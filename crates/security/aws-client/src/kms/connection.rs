@@ -5,7 +5,6 @@
 
 use std::time::Duration;
 
-use crate::http_client::Address;
 use crate::{Profiles, Transport, config_loader};
 use aws_config::environment::EnvironmentVariableRegionProvider;
 use aws_config::meta::region::RegionProviderChain;
@@ -13,6 +12,7 @@ use aws_config::retry::RetryConfig;
 use aws_sdk_kms::Client;
 use aws_sdk_kms::config::{Builder, Region};
 use parking_lot::Mutex;
+use squorum_outbound::Address;
 use tokio::time::Instant;
 
 use crate::kms::region;
@@ -63,19 +63,10 @@ impl Connection {
     }
 
     async fn build(&self) -> Client {
-        let mut loader = config_loader(self.transport.clone());
-        let mut profile_region = None;
-        match Profiles::load() {
-            Ok(profiles) => {
-                profile_region = profiles.get("region").map(|it| Region::new(it.to_owned()));
-                loader = loader.profile_files(profiles.sdk_files());
-                loader = loader.profile_name(profiles.sdk_name());
-            }
-            // Failing to read the profiles is not fatal, because the credentials may come from the
-            // environment. If the environment has no credentials, the SDK will try to read the same
-            // files and report the error itself.
-            Err(error) => tracing::debug!(%error, "cannot read the AWS profiles"),
-        }
+        let loader = config_loader(self.transport.clone());
+        let profiles = Profiles::load().ok();
+        let profile_region =
+            profiles.and_then(|it| Some(Region::new(it.get("region")?.to_owned())));
         // Build our own region chain, because the SDK's default one would query the instance
         // metadata service.
         let region = RegionProviderChain::first_try(self.implied_region.clone())

@@ -13,12 +13,12 @@ mod region;
 use std::time::Duration;
 
 use crate::Transport;
-use crate::http_client::Address;
 use aws_sdk_kms::Client;
 use aws_sdk_kms::primitives::Blob;
 use aws_sdk_kms::types::DataKeySpec;
 use parking_lot::Mutex;
 use squorum_encryption::Key;
+use squorum_outbound::Address;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout};
 

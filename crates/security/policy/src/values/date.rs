@@ -1,132 +1,47 @@
 use std::fmt;
 
-use squorum_types::calendar;
-use time::{Month, OffsetDateTime, Time};
+use jiff::SignedDuration;
+use squorum_types::calendar::{UNIX_EPOCH, parse_date_or_time};
 
 const NANOSECOND_DIGITS: usize = 9;
-const MINUTE: i64 = 60;
-const HOUR: i64 = 60 * MINUTE;
 
-/// A point in time.
+/// A point in time, as the time since the Unix epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Date {
-    /// Seconds since the Unix epoch.
-    seconds: i64,
-    nanoseconds: u32,
-}
+pub(crate) struct Date(SignedDuration);
 
 impl Date {
     /// Parses an ISO 8601 date or a number of seconds since the Unix epoch. A date such as
     /// `2026-01-02` may be followed by a time such as `T03:04`, with optional seconds, fractional
     /// seconds and UTC offset.
     pub(crate) fn parse(text: &str) -> Option<Date> {
-        let digits = text.strip_prefix('-').unwrap_or(text);
-        if are_digits(digits) {
-            let seconds = text.parse().ok()?;
-            return Some(Date {
-                seconds,
-                nanoseconds: 0,
-            });
+        if let (Ok(seconds), false) = (text.parse(), text.starts_with('+')) {
+            return Some(Date(SignedDuration::from_secs(seconds)));
         }
-        let (day, rest) = text.split_at_checked("2026-01-02".len())?;
-        let midnight = parse_day(day)?;
-        if rest.is_empty() {
-            return Some(Date {
-                seconds: midnight,
-                nanoseconds: 0,
-            });
+        if text.contains([' ', '[']) {
+            return None;
         }
-        let rest = rest.strip_prefix(['T', 't'])?;
-        let zone = rest.find(['Z', 'z', '+', '-']).unwrap_or(rest.len());
-        let (clock, zone) = rest.split_at(zone);
-        let (clock, fraction) = match clock.split_once('.') {
-            Some((clock, fraction)) => (clock, parse_fraction(fraction)?),
-            None => (clock, 0),
-        };
-        Some(Date {
-            seconds: midnight + parse_clock(clock)? - parse_zone(zone)?,
-            nanoseconds: fraction,
-        })
+        // Stored policies may have more fractional digits than jiff accepts.
+        let mut text = text.to_owned();
+        if let Some(start) = text.find('.').map(|point| point + 1) {
+            let digits = text[start..].bytes().take_while(u8::is_ascii_digit).count();
+            text.drain(start + digits.min(NANOSECOND_DIGITS)..start + digits);
+        }
+        parse_date_or_time(&text).map(Date)
     }
 
     pub(crate) fn from_unix_ms(time_ms: u64) -> Date {
-        Date {
-            seconds: i64::try_from(time_ms / 1000).unwrap_or(i64::MAX),
-            nanoseconds: 0,
-        }
+        Date(SignedDuration::from_secs((time_ms / 1000).cast_signed()))
     }
 }
 
 /// Formats the date in ISO 8601 without fractional seconds, as AWS does.
 impl fmt::Display for Date {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Ok(date) = OffsetDateTime::from_unix_timestamp(self.seconds) else {
-            // Fall back to the number of seconds, because the `time` crate cannot represent dates
-            // after the year 9999.
-            return write!(f, "{}", self.seconds);
-        };
-        f.write_str(&calendar::iso_8601(date))
+        match UNIX_EPOCH.checked_add(self.0) {
+            Ok(date) => write!(f, "{date:.0}Z"),
+            Err(_) => write!(f, "{}", self.0.as_secs()),
+        }
     }
-}
-
-/// Parses a calendar date and returns the Unix timestamp for the start of that day in UTC.
-fn parse_day(text: &str) -> Option<i64> {
-    let mut parts = text.split('-');
-    let year = number(parts.next()?, 4)?;
-    let month = Month::try_from(u8::try_from(number(parts.next()?, 2)?).ok()?).ok()?;
-    let day = u8::try_from(number(parts.next()?, 2)?).ok()?;
-    let date = time::Date::from_calendar_date(i32::try_from(year).ok()?, month, day).ok()?;
-    Some(date.with_time(Time::MIDNIGHT).assume_utc().unix_timestamp())
-}
-
-/// Parses a time such as `03:04` or `03:04:05` and returns the seconds since midnight.
-fn parse_clock(text: &str) -> Option<i64> {
-    let mut parts = text.split(':');
-    let hours = number(parts.next()?, 2).filter(|hours| *hours < 24)?;
-    let minutes = number(parts.next()?, 2).filter(|minutes| *minutes < 60)?;
-    let seconds = match parts.next() {
-        Some(seconds) => number(seconds, 2).filter(|seconds| *seconds < 60)?,
-        None => 0,
-    };
-    let is_over = parts.next().is_none();
-    is_over.then_some(hours * HOUR + minutes * MINUTE + seconds)
-}
-
-/// Parses a UTC offset such as `Z`, `+02`, `+0200` or `+02:00` and returns it in seconds. An empty
-/// string means UTC.
-fn parse_zone(text: &str) -> Option<i64> {
-    if matches!(text, "" | "Z" | "z") {
-        return Some(0);
-    }
-    let (sign, ahead) = text.split_at_checked(1)?;
-    let (hours, minutes) = ahead.split_at_checked(2)?;
-    let minutes = match minutes {
-        "" => 0,
-        minutes => number(minutes.strip_prefix(':').unwrap_or(minutes), 2)?,
-    };
-    let ahead = number(hours, 2)? * HOUR + minutes * MINUTE;
-    match sign {
-        "+" => Some(ahead),
-        "-" => Some(-ahead),
-        _ => None,
-    }
-}
-
-/// Parses fractional seconds and returns them in nanoseconds. Digits after the ninth are ignored.
-fn parse_fraction(text: &str) -> Option<u32> {
-    are_digits(text).then_some(())?;
-    let kept = &text[..text.len().min(NANOSECOND_DIGITS)];
-    format!("{kept:0<NANOSECOND_DIGITS$}").parse().ok()
-}
-
-/// Parses a number that has exactly `digits` digits.
-fn number(text: &str, digits: usize) -> Option<i64> {
-    let is_number = text.len() == digits && are_digits(text);
-    is_number.then(|| text.parse().ok())?
-}
-
-fn are_digits(text: &str) -> bool {
-    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 #[cfg(test)]
@@ -140,6 +55,7 @@ mod tests {
             "2026-01-02T03:04Z",
             "2026-01-02T03:04:00z",
             "2026-01-02t03:04:00.000Z",
+            "2026-01-02T03:04:00.0000000009Z",
             "2026-01-02T05:04:00+02:00",
             "2026-01-02T01:34-0130",
         ] {

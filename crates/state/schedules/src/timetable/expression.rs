@@ -34,15 +34,10 @@ impl Expression {
 fn parse_time(text: &str) -> Option<i64> {
     let shape: String = text.replace(|c: char| c.is_ascii_digit(), "0");
     // AWS also accepts a time without seconds, although it does not document that form.
-    let second = match shape.as_str() {
-        "0000-00-00T00:00:00" => number(text.get(17..)?)?,
-        "0000-00-00T00:00" => 0,
-        _ => return None,
-    };
-    let year = number(text.get(..4)?)?;
-    let part = |start: usize| number(text.get(start..start + 2)?);
-    let time = DateTime::new(year, part(5)?, part(8)?, part(11)?, part(14)?, second, 0);
-    time.ok().map(to_local_s)
+    let has_shape = matches!(shape.as_str(), "0000-00-00T00:00:00" | "0000-00-00T00:00");
+    let time = text.parse::<DateTime>().ok();
+    time.filter(|_| has_shape && !text.ends_with(":60"))
+        .map(to_local_s)
 }
 
 fn parse_rate(text: &str) -> Result<u64, String> {

@@ -14,7 +14,7 @@ use squorum_client::aws::{CallError, Client, Element, Service, aws_region};
 use squorum_client::connection::ConnectionArguments;
 use squorum_client::credentials::Signer;
 use squorum_client::reference::Reference;
-use squorum_client::{Address, RequestError, block_on};
+use squorum_client::{Address, RequestError, block_on_request};
 use squorum_types::AccountId;
 
 pub(crate) use self::errors::CHECK_CLUSTER;
@@ -190,6 +190,6 @@ pub(crate) fn call_node<T>(
 ) -> Result<T, CallError> {
     let ca = ca.filter(|_| address.is_encrypted);
     let client = Client::of_node(address, path, ca.as_deref(), signer)?;
-    block_on(request(&client.checking_policies()))
+    block_on_request(request(&client.checking_policies()))
         .map_err(|error| CallError::Setup(format!("cannot start the async runtime: {error}")))?
 }

@@ -9,7 +9,6 @@ use squorum_client::connection::ConnectionArguments;
 use squorum_client::output::{Output, OutputArguments, json_line, print_result, render};
 use squorum_client::transport::TIMEOUT;
 use squorum_client::{RequestError, table};
-use squorum_types::calendar::iso_8601;
 use squorum_types::{AccountId, Region, Timestamp};
 
 use crate::node_names::NodeNames;
@@ -114,7 +113,7 @@ fn source(trigger: &Trigger) -> String {
 }
 
 fn time(ms: u64) -> String {
-    iso_8601(Timestamp(ms).to_utc_or_epoch())
+    Timestamp(ms).iso_8601()
 }
 
 fn state(delivery: &Delivery) -> &str {

@@ -71,8 +71,8 @@ pub(super) fn cluster_keys(keys: &[ClusterKey]) -> String {
 }
 
 fn utc_minute(at_ms: u64) -> String {
-    let at = Timestamp(at_ms).to_utc_or_epoch();
-    format!("{} {:02}:{:02} UTC", at.date(), at.hour(), at.minute())
+    let at = Timestamp(at_ms).to_utc().unwrap_or_default();
+    at.strftime("%F %H:%M UTC").to_string()
 }
 
 fn exposed_secrets(exposure: &KeyExposure) -> String {

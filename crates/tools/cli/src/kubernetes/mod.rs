@@ -58,6 +58,7 @@ impl KubernetesArguments {
     /// Runs the command. Returns either its exit code, or the `squorum serve` command line that this
     /// process must continue with.
     pub fn run(self) -> ControlFlow<ExitCode, Vec<OsString>> {
+        squorum_client::transport::ignore_proxies();
         // A pod's AWS credentials are meant for its KMS. The local node accepts the owner token.
         let admin = match self.connection.own_admin() {
             Ok(admin) => admin.for_host(admin.address().host.clone(), None),

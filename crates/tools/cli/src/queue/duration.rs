@@ -1,12 +1,11 @@
 //! Formats durations for display.
 
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::SystemTime;
 
 use squorum_types::Timestamp;
 
 pub(crate) fn now() -> Timestamp {
-    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH);
-    Timestamp(since_epoch.unwrap_or_default().as_millis() as u64)
+    SystemTime::now().into()
 }
 
 /// Formats a duration with at most two units, such as `12m5s`.

@@ -6,7 +6,6 @@ use squorum_client::RequestError;
 use squorum_client::controls::normal_form;
 use squorum_client::output::Output;
 use squorum_types::Timestamp;
-use squorum_types::calendar::iso_8601;
 use squorum_types::controls::Control;
 use squorum_types::duration::parse_seconds;
 
@@ -48,7 +47,7 @@ pub(super) fn pause(
     let length_ms = arguments.seconds.map(|it| u64::from(it) * 1_000);
     // The tag holds whole seconds, and rounding must not shorten the pause.
     let end = length_ms.map(|ms| Timestamp((now().0 + ms).next_multiple_of(1_000)));
-    let text = end.map_or("true".to_owned(), |it| iso_8601(it.to_utc_or_epoch()));
+    let text = end.map_or("true".to_owned(), |it| it.iso_8601());
     let changes = [Change {
         control: Control::Paused,
         value: normal_form(Control::Paused, &text).map_err(RequestError::other)?,

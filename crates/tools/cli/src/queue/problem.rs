@@ -1,11 +1,8 @@
 //! Formats the diagnosis of a queue or a subscription.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use squorum_admin_api::problems::Diagnosis;
 use squorum_admin_api::queues::QueueSummary;
 use squorum_types::Timestamp;
-use squorum_types::calendar::iso_8601;
 
 use super::duration::duration;
 
@@ -16,11 +13,8 @@ pub(crate) fn title(queue: &QueueSummary) -> Option<&str> {
 
 /// Returns a paragraph with the problem of `subject`, its start time, its cause and the next step.
 pub(crate) fn explain(subject: &str, diagnosis: &Diagnosis) -> String {
-    let now = SystemTime::now()
-        .duration_since(UNIX_EPOCH)
-        .unwrap_or_default();
-    let ago = duration((now.as_millis() as u64).saturating_sub(diagnosis.since_ms));
-    let since = iso_8601(Timestamp(diagnosis.since_ms).to_utc_or_epoch());
+    let ago = duration(super::duration::now().0.saturating_sub(diagnosis.since_ms));
+    let since = Timestamp(diagnosis.since_ms).iso_8601();
     let Diagnosis {
         title,
         cause,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::Response;
 use serde_json::Value;
-use squorum_aws_client::http_client::ExchangeError;
+use squorum_outbound::ExchangeError;
 use squorum_types::printable::line;
 
 use super::Element;

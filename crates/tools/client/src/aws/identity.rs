@@ -61,7 +61,10 @@ impl Identity {
             Identity::Profile { source, signer } => {
                 let mut signer = signer.lock().await;
                 if signer.as_ref().is_some_and(|signer| !signer.is_fresh()) {
-                    *signer = source.load().await?;
+                    match source.load().await {
+                        Err(_) if signer.as_ref().is_some_and(Signer::is_valid) => {}
+                        loaded => *signer = loaded?,
+                    }
                 }
                 signer.clone()
             }

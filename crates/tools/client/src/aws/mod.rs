@@ -13,9 +13,9 @@
 
 mod addresses;
 mod error;
+mod failover;
 mod identity;
 mod network;
-mod pool;
 mod xml;
 
 use std::fmt::Debug;

@@ -9,17 +9,18 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use http::header::{CONTENT_TYPE, HOST, USER_AGENT};
 use http::{HeaderValue, Request, Response, Uri};
-use squorum_aws_client::http_client::Connection;
+use squorum_outbound::{ClientSettings, ExchangeError, HttpClient};
+use squorum_tls::{CertificateError, ClientConfig, client_config};
 use squorum_types::Region;
 use tokio::task::spawn_blocking;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
+use super::failover::{Failover, Node};
 use super::identity::{Identity, Profile};
-use super::pool::{Node, Pool};
 use super::{CallError, Client, Service, Transport, addresses, error};
 use crate::Address;
 use crate::credentials::{self, Signer};
-use crate::transport::{RESPONSE_BYTES_MAX, TIMEOUT};
+use crate::transport::{RESPONSE_BYTES_MAX, TIMEOUT, shared_client};
 
 /// The endpoints and credentials for [`Client::connect`].
 #[derive(Clone, Debug)]
@@ -67,12 +68,11 @@ impl Client {
             (options.scheduler, "scheduler"),
         ]
         .map(|(given, service)| given.unwrap_or_else(|| addresses::of_service(&sqs, service)));
-        let connect_timeout = Duration::from_secs(10);
-        let pool = Pool::new(
-            [&sqs, &sns, &lambda, &scheduler],
-            ca.as_deref(),
-            connect_timeout,
-        )?;
+        let client = HttpClient::new(ClientSettings {
+            tls: load_cas([&sqs, &sns, &lambda, &scheduler], ca.as_deref())?,
+            connect_timeout: Duration::from_secs(10),
+            ..ClientSettings::default()
+        });
         let source = Profile {
             name: options.profile,
             sqs: sqs.clone(),
@@ -91,13 +91,13 @@ impl Client {
                 sns,
                 lambda,
                 scheduler,
+                client,
             },
             identity: Identity::Profile { source, signer },
             agent: Some(concat!("Squorum/", env!("CARGO_PKG_VERSION"), " resources")),
             response_timeout: TIMEOUT,
             may_be_misconfigured: true.into(),
             region,
-            pool,
         };
         Ok(Client::with_transport(Arc::new(network), options.retry_for))
     }
@@ -109,14 +109,14 @@ impl Client {
         ca: Option<&Path>,
         signer: Signer,
     ) -> Result<Client, CallError> {
+        let client = shared_client(ca.filter(|_| address.is_encrypted)).map_err(invalid_cas)?;
         let network = Network {
-            route: Route::Node(address.clone(), Uri::from_static(path)),
+            route: Route::Node(address.clone(), Uri::from_static(path), client),
             identity: Identity::Fixed(signer.credentials),
             agent: None,
             response_timeout: TIMEOUT,
             may_be_misconfigured: false.into(),
             region: signer.region,
-            pool: Pool::new([address], ca, TIMEOUT)?,
         };
         Ok(Client::with_transport(Arc::new(network), Duration::ZERO))
     }
@@ -128,10 +128,10 @@ impl Client {
         ca: Option<PathBuf>,
         region: Region,
     ) -> Result<Client, CallError> {
-        let pool = Pool::new(&endpoints, ca.as_deref(), Duration::from_secs(3))?;
+        let tls = load_cas(&endpoints, ca.as_deref())?;
         let checked = None.into();
         let network = Network {
-            route: Route::Failover(endpoints),
+            route: Route::Failover(Failover::new(endpoints, tls)),
             identity: Identity::User { ca, checked },
             agent: Some(concat!(
                 "Squorum/",
@@ -141,10 +141,22 @@ impl Client {
             response_timeout: Duration::from_secs(5),
             may_be_misconfigured: false.into(),
             region,
-            pool,
         };
         Ok(Client::with_transport(Arc::new(network), Duration::ZERO))
     }
+}
+
+/// Loads the CA certificates if one of the endpoints needs them.
+fn load_cas<'a>(
+    endpoints: impl IntoIterator<Item = &'a Address>,
+    ca: Option<&Path>,
+) -> Result<Option<Arc<ClientConfig>>, CallError> {
+    let needs_tls = endpoints.into_iter().any(|it| it.is_encrypted);
+    (needs_tls.then(|| client_config(ca)).transpose()).map_err(invalid_cas)
+}
+
+fn invalid_cas(error: CertificateError) -> CallError {
+    CallError::Setup(format!("cannot load the CA certificates: {error}"))
 }
 
 #[derive(Debug)]
@@ -154,11 +166,12 @@ enum Route {
         sns: Address,
         lambda: Address,
         scheduler: Address,
+        client: HttpClient,
     },
     /// One node that serves every API except the REST APIs at the given path.
-    Node(Address, Uri),
-    /// The nodes of one cluster, in order of preference.
-    Failover(Vec<Address>),
+    Node(Address, Uri, HttpClient),
+    /// The nodes of one cluster.
+    Failover(Failover),
 }
 
 #[derive(Debug)]
@@ -172,7 +185,6 @@ struct Network {
     /// While this is set, a failure to connect probably means a wrong URL and is not retried. The
     /// first connection clears it.
     may_be_misconfigured: AtomicBool,
-    pool: Pool,
 }
 
 struct Call {
@@ -202,96 +214,92 @@ impl Transport for Network {
 
 impl Network {
     async fn route(&self, mut call: Call) -> Result<Response<Bytes>, CallError> {
-        let endpoint = match &self.route {
-            Route::Failover(endpoints) => return self.fail_over(endpoints, &call).await,
-            // A REST API selects the action by the path, so its requests keep their own.
-            Route::Node(address, _)
-                if matches!(call.service, Service::Lambda | Service::Scheduler) =>
-            {
-                address
-            }
-            Route::Node(address, path) => {
-                *call.request.uri_mut() = path.clone();
-                address
+        let (endpoint, client) = match &self.route {
+            Route::Failover(nodes) => return self.fail_over(nodes, &call).await,
+            Route::Node(address, path, client) => {
+                // A REST API selects the action by the path, so its requests keep their own.
+                if !matches!(call.service, Service::Lambda | Service::Scheduler) {
+                    *call.request.uri_mut() = path.clone();
+                }
+                (address, client)
             }
             Route::ByService {
                 sqs,
                 sns,
                 lambda,
                 scheduler,
+                client,
             } => match call.service {
-                Service::Sns => sns,
-                Service::Lambda => lambda,
-                Service::Scheduler => scheduler,
+                Service::Sns => (sns, client),
+                Service::Lambda => (lambda, client),
+                Service::Scheduler => (scheduler, client),
                 Service::Iam | Service::Sts if addresses::aws_region(sqs).is_some() => {
                     let problem =
                         "roles and users cannot be applied to AWS; move them to a separate file";
                     return Err(CallError::Setup(problem.to_owned()));
                 }
-                Service::Sqs | Service::Iam | Service::Sts => sqs,
+                Service::Sqs | Service::Iam | Service::Sts => (sqs, client),
             },
         };
-        let node = Node {
-            endpoint: endpoint.clone(),
-            socket: None,
-        };
-        let idle = self.pool.take(|it| *it == node).map(|(_, idle)| idle);
-        // This deadline also covers connecting and renewing the credentials.
-        let attempt = timeout(call.timeout, self.attempt(&node, idle, &call)).await;
+        // This deadline also covers renewing the credentials.
+        let attempt = timeout(call.timeout, self.attempt(endpoint, client, &call)).await;
         attempt.map_err(|_| CallError::TimedOut(call.timeout))?
     }
 
-    async fn fail_over(
-        &self,
-        endpoints: &[Address],
-        call: &Call,
-    ) -> Result<Response<Bytes>, CallError> {
-        if let Some((node, idle)) = self.pool.take(|_| true) {
-            let result = self.attempt(&node, Some(idle), call).await;
-            if self.note_failure(&node, &result).is_none() {
+    async fn fail_over(&self, nodes: &Failover, call: &Call) -> Result<Response<Bytes>, CallError> {
+        let current = nodes.current.lock().clone();
+        if let Some(node) = &current {
+            if let Ok(result) = self.attempt_at(node, call).await {
                 return result;
             }
+            *nodes.current.lock() = None;
         }
-        let (nodes, mut failures) = self.pool.nodes(endpoints).await;
-        for node in nodes {
-            let result = self.attempt(&node, None, call).await;
-            match self.note_failure(&node, &result) {
-                Some(failure) => failures.push(failure),
-                None => return result,
+        let (candidates, mut failures) = nodes.nodes().await;
+        for node in candidates {
+            match self.attempt_at(&node, call).await {
+                Ok(result) => {
+                    *nodes.current.lock() = result.is_ok().then_some(node);
+                    return result;
+                }
+                Err(failure) => failures.push(failure),
             }
         }
         failures.dedup();
         Err(CallError::Unavailable(failures.join("; ")))
     }
 
-    /// If another node may serve a request that had this result, avoids `node` from now on and
-    /// returns a description of its failure.
-    fn note_failure(
+    /// Returns the result of the call, or a description of a failure that another node may not have.
+    async fn attempt_at(
         &self,
         node: &Node,
-        result: &Result<Response<Bytes>, CallError>,
-    ) -> Option<String> {
-        let reason = match result {
-            Ok(response) => error::reported_by(response)?.node_failure()?,
-            Err(error) => error.node_failure()?,
+        call: &Call,
+    ) -> Result<Result<Response<Bytes>, CallError>, String> {
+        let result = self.attempt(&node.endpoint, &node.client, call).await;
+        let reason = match &result {
+            Ok(response) => error::reported_by(response).and_then(|it| it.node_failure()),
+            // A role is assumed at the node, so this may only mean that the node is down.
+            Err(CallError::Setup(_)) => {
+                let uri = node.endpoint.locate(&Uri::default()).unwrap_or_default();
+                let probed = node.client.probe(&uri).await;
+                probed.err().as_ref().map(ExchangeError::to_string)
+            }
+            Err(error) => error.node_failure(),
+        };
+        let Some(reason) = reason else {
+            return Ok(result);
         };
         let address = node.socket.map(tracing::field::display);
         tracing::debug!(address, reason, "a request to a node failed");
-        self.pool.avoid(node);
-        Some(format!("{}: {reason}", node.endpoint))
+        *node.failed_at.lock() = Some(Instant::now());
+        Err(format!("{}: {reason}", node.endpoint))
     }
 
     async fn attempt(
         &self,
-        node: &Node,
-        idle: Option<Connection>,
+        address: &Address,
+        client: &HttpClient,
         call: &Call,
     ) -> Result<Response<Bytes>, CallError> {
-        let address = &node.endpoint;
-        let mut connection = match idle {
-            Some(connection) => connection,
-            None => self.open(node).await?,
-        };
         let credentials = self.identity.credentials(address).await?;
         let is_anonymous = credentials.is_none();
         let (mut head, body) = call.request.clone().into_parts();
@@ -302,11 +310,17 @@ impl Network {
         if let Some(key) = credentials.or_else(|| self.identity.placeholder(&self.region)) {
             credentials::sign(&mut head, &body, &key, &self.region, call.service.name());
         }
-        let response = connection.exchange(Request::from_parts(head, body), RESPONSE_BYTES_MAX);
-        let response = (timeout(call.timeout, response).await)
-            .map_err(|_| CallError::TimedOut(call.timeout))?
-            .map_err(|error| CallError::Exchange(address.clone(), error))?;
-        self.pool.put(node, connection);
+        head.uri =
+            (address.locate(&head.uri)).map_err(|error| CallError::Setup(error.to_string()))?;
+        let response = client.exchange(Request::from_parts(head, body), RESPONSE_BYTES_MAX);
+        let response = timeout(call.timeout, response).await;
+        let response = response.map_err(|_| CallError::TimedOut(call.timeout))?;
+        let is_unsent = response.as_ref().is_err_and(ExchangeError::is_unsent);
+        let is_misconfigured = (self.may_be_misconfigured).fetch_and(is_unsent, Ordering::Relaxed);
+        let response = match response.map_err(|error| CallError::Exchange(address.clone(), error)) {
+            Err(error) if is_unsent && is_misconfigured => Err(CallError::Setup(error.to_string())),
+            response => response,
+        }?;
         if response.status().is_success() && !is_from_aws_api(&response) {
             let problem = format!("the server at {address} does not serve the AWS APIs");
             return Err(CallError::Setup(format!("{problem}; check --endpoint-url")));
@@ -324,27 +338,12 @@ impl Network {
         Ok(response)
     }
 
-    async fn open(&self, node: &Node) -> Result<Connection, CallError> {
-        match self.pool.open(node).await {
-            Ok(connection) => {
-                self.may_be_misconfigured.store(false, Ordering::Relaxed);
-                Ok(connection)
-            }
-            Err(error) if self.may_be_misconfigured.load(Ordering::Relaxed) => {
-                Err(CallError::Setup(error.to_string()))
-            }
-            Err(error) => Err(error),
-        }
-    }
-
     /// Returns the `Host` header. Like the AWS SDKs, a client that may talk to AWS omits the
     /// default port.
     fn host(&self, address: &Address) -> Result<HeaderValue, CallError> {
-        let host = match (&self.route, address.is_encrypted, address.port) {
-            (Route::ByService { .. }, true, 443) | (Route::ByService { .. }, false, 80) => {
-                address.host.clone()
-            }
-            _ => address.authority(),
+        let host = match self.route {
+            Route::ByService { .. } => address.host_header(),
+            Route::Node(..) | Route::Failover(_) => address.authority(),
         };
         HeaderValue::try_from(host).map_err(|error| CallError::Setup(error.to_string()))
     }
@@ -371,7 +370,7 @@ mod tests {
         let address = Address::parse(&url, |_| 80).unwrap();
         let response_timeout = Duration::from_millis(50);
         let network = Network {
-            route: Route::Node(address.clone(), Uri::from_static("/")),
+            route: Route::Node(address, Uri::from_static("/"), HttpClient::trusting(None)),
             identity: Identity::User {
                 ca: None,
                 checked: None.into(),
@@ -380,7 +379,6 @@ mod tests {
             agent: None,
             response_timeout,
             may_be_misconfigured: false.into(),
-            pool: Pool::new([&address], None, TIMEOUT).unwrap(),
         };
         let Identity::User { checked, .. } = &network.identity else {
             unreachable!()

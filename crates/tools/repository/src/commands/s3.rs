@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use squorum_aws_client::{Transport, variable};
+use squorum_aws_client::variable;
 use squorum_tls::client_config;
 
 use super::Failure;
@@ -63,10 +63,11 @@ impl S3Arguments {
             .or_else(|| variable("AWS_ENDPOINT_URL_S3"));
         let region = self.s3_region.clone().or_else(|| variable("AWS_REGION"));
         let region = region.or_else(|| variable("AWS_DEFAULT_REGION"));
-        let transport = match &self.s3_ca {
-            Some(file) => Transport::with_tls(client_config(Some(file))?),
-            None => Transport::default(),
-        };
+        let tls = self
+            .s3_ca
+            .as_deref()
+            .map(|file| client_config(Some(file)))
+            .transpose()?;
         let kms_key = self.s3_kms_key.as_deref().map(str::trim);
         let kms_key = kms_key.filter(|key| !key.is_empty()).map(str::to_owned);
         let encryption = match (self.s3_encryption, &kms_key) {
@@ -83,7 +84,7 @@ impl S3Arguments {
             keys: keys()?,
             encryption,
             kms_key,
-            transport,
+            tls,
         })
     }
 }

@@ -4,7 +4,6 @@ use indicatif::{HumanBytes, HumanCount};
 use serde::{Deserialize, Serialize};
 use squorum_backup::{Manifest, manifest};
 use squorum_types::Timestamp;
-use squorum_types::calendar::iso_8601;
 
 use crate::BackupId;
 
@@ -43,7 +42,7 @@ impl Summary {
     pub(super) fn new(id: &BackupId, manifest: &Manifest) -> Summary {
         Summary {
             id: id.to_string(),
-            taken_at: iso_8601(Timestamp(manifest.taken_at_ms).to_utc_or_epoch()),
+            taken_at: Timestamp(manifest.taken_at_ms).iso_8601(),
             cluster_id: hex::encode(&manifest.cluster_id),
             is_salvaged: manifest.is_salvaged,
             version: manifest.version.clone(),

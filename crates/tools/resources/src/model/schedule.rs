@@ -1,6 +1,6 @@
 //! The settings of a recurring schedule and of a schedule group.
 
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::SystemTime;
 
 use squorum_client::reference::DEFAULT_SCHEDULE_ROLE;
 use squorum_schedules::{DEFAULT_GROUP, Timetable, TimetableError};
@@ -162,8 +162,7 @@ pub(crate) fn parse_time(text: &str) -> Option<u64> {
 }
 
 pub(crate) fn now() -> Timestamp {
-    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH);
-    Timestamp(since_epoch.unwrap_or_default().as_millis() as u64)
+    SystemTime::now().into()
 }
 
 /// Returns `true` if a schedule has no runs left.

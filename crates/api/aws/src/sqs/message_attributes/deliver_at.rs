@@ -2,9 +2,8 @@
 //! the time at which a message in a standard queue becomes visible to consumers.
 
 use squorum_types::Timestamp;
+use squorum_types::calendar::parse_time;
 use squorum_types::names::{DELIVER_AT, is_misspelling};
-use time::OffsetDateTime;
-use time::format_description::well_known::Rfc3339;
 
 use super::{Attribute, Value};
 use crate::sqs::error::ApiError;
@@ -72,8 +71,7 @@ fn is_digits(text: &str) -> bool {
 /// Parses an RFC 3339 timestamp, rounding up to the next millisecond. Times before the Unix epoch
 /// are clamped to the epoch.
 fn rfc_3339(text: &str) -> Option<Timestamp> {
-    let time = OffsetDateTime::parse(text, &Rfc3339).ok()?;
-    let nanoseconds = time.unix_timestamp_nanos().max(0);
+    let nanoseconds = parse_time(text)?.as_nanos().max(0);
     let at_ms = (nanoseconds + NANOSECONDS_PER_MS - 1) / NANOSECONDS_PER_MS;
     u64::try_from(at_ms).ok().map(Timestamp)
 }

@@ -5,7 +5,6 @@ use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_queue::{read_status, read_wall_clock_statuses};
 use squorum_types::Timestamp;
-use squorum_types::calendar::iso_8601;
 use squorum_types::controls::Control;
 
 use super::{Queue, TIMEOUT_MS, id, target};
@@ -96,7 +95,7 @@ fn undone_receives_releases_and_last_attempts_do_not_wait() {
 fn a_paused_queue_offers_nothing_and_wakes_up_at_the_end_of_the_pause() {
     let mut queue = Queue::new(false);
     let end = Timestamp(queue.shard.now_ms + 60_000);
-    queue.set(Control::Paused, &iso_8601(end.to_utc().unwrap()));
+    queue.set(Control::Paused, &end.iso_8601());
     assert_eq!(queue.send(0, 2), 2);
     assert_eq!(queue.receive(0, 10), []);
     let status = queue.after(0, 0);

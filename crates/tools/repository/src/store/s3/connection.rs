@@ -64,7 +64,7 @@ impl Connection {
         let endpoint = endpoint.map(|it| check_endpoint(it, options.addressing_style));
         let endpoint = endpoint.transpose()?;
         let credentials = Provider::new(options);
-        let transport = options.transport.clone().with_proxy_from_environment();
+        let transport = super::options::transport(options.tls.clone());
         // The default quota would end the retries of a long backup that is throttled throughout.
         let partition = RetryPartition::custom("backup").token_bucket(TokenBucket::unlimited());
         let mut config = Builder::new()

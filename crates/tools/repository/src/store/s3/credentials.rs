@@ -1,34 +1,30 @@
 //! Supplies the SDK with the credentials for S3.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use aws_credential_types::Credentials;
 use aws_credential_types::provider::error::CredentialsError;
 use aws_credential_types::provider::{ProvideCredentials, future};
-use squorum_aws_client::{NodeCredentials, Transport, variable};
+use squorum_aws_client::{NodeCredentials, variable};
 
 use super::{S3Keys, S3Options};
 
-/// Number of times to ask the provider chain. Each attempt waits for up to a second.
-const ATTEMPTS_MAX: usize = 10;
+const LOAD_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// The SDK's own cache cannot be told that credentials were rejected, and it never reads a credentials
-/// file again. This provider has a cache that can do both.
 #[derive(Clone, Debug)]
 pub(super) struct Provider {
     keys: Option<S3Keys>,
     chain: Arc<NodeCredentials>,
-    region: String,
 }
 
 impl Provider {
     pub(super) fn new(options: &S3Options) -> Provider {
         // `--s3-ca` does not apply to STS.
-        let transport = Transport::default().with_proxy_from_environment();
+        let transport = super::options::transport(None);
         Provider {
             keys: options.keys.clone(),
-            chain: Arc::new(NodeCredentials::new(transport)),
-            region: options.region.clone(),
+            chain: Arc::new(NodeCredentials::new(transport, &options.region)),
         }
     }
 
@@ -43,13 +39,10 @@ impl Provider {
             let token = keys.session_token;
             return Ok(Credentials::new(id, secret, token, None, "variables"));
         }
-        let mut reason = String::new();
-        for _ in 0..ATTEMPTS_MAX {
-            match self.chain.get(&self.region).await {
-                Ok(credentials) => return Ok(credentials),
-                Err(error) => reason = error,
-            }
-        }
+        let reason = match self.chain.get(LOAD_TIME_MAX).await {
+            Ok(credentials) => return Ok(credentials),
+            Err(reason) => reason,
+        };
         let advice = match variable("AWS_WEB_IDENTITY_TOKEN_FILE") {
             Some(file) => format!(
                 "check that the token file {file} exists, and that STS is reachable and trusted \

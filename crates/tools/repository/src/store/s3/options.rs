@@ -1,9 +1,12 @@
 //! The settings of an S3 service.
 
 use std::fmt;
+use std::sync::Arc;
 
 use clap::ValueEnum;
 use squorum_aws_client::Transport;
+use squorum_outbound::{ClientSettings, HttpClient, ProxySettings, Route};
+use squorum_tls::ClientConfig;
 
 /// The connection settings of an S3 service.
 #[derive(Clone, Debug)]
@@ -17,7 +20,8 @@ pub struct S3Options {
     /// The server-side encryption that each upload requests, or `None` for the bucket's default.
     pub encryption: Option<S3Encryption>,
     pub kms_key: Option<String>,
-    pub transport: Transport,
+    /// The CAs to trust, or `None` for the system's.
+    pub tls: Option<Arc<ClientConfig>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -52,4 +56,14 @@ impl fmt::Debug for S3Keys {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("S3Keys").field(&self.access_key_id).finish()
     }
+}
+
+/// Returns a transport that also sends plain HTTP through a proxy, as other S3 clients do.
+pub(super) fn transport(tls: Option<Arc<ClientConfig>>) -> Transport {
+    let settings = ClientSettings {
+        route: Route::Proxies(ProxySettings::for_all()),
+        tls,
+        ..ClientSettings::default()
+    };
+    HttpClient::new(settings).into()
 }

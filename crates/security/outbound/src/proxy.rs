@@ -1,34 +1,19 @@
-//! Sends requests through the HTTP proxy that the environment names.
+//! Chooses the HTTP proxy that the environment names for a server.
 
 use std::fmt;
-use std::future::ready;
-use std::io;
 use std::net::{IpAddr, Ipv4Addr};
-use std::sync::Arc;
 
-use bytes::Bytes;
-use futures::TryFutureExt;
-use futures::future::BoxFuture;
-use http::header::{HOST, PROXY_AUTHORIZATION};
-use http::{HeaderValue, Request, Response, Uri};
-use hyper_util::client::legacy::connect::proxy::Tunnel;
+use http::{HeaderValue, Uri};
 use hyper_util::client::proxy::matcher::Matcher;
-use hyper_util::rt::TokioIo;
-use thiserror::Error;
-use tokio_rustls::rustls::ClientConfig;
-use tower::{Service, service_fn};
 
-use super::{Address, ExchangeError, Stream, connect, default_port, exchange_over, secure};
-use crate::{root_cause, variable};
+use crate::{Address, ExchangeError, default_port};
 
 /// The first segments of the IPv6 addresses of the metadata services of EC2 and EKS.
 const METADATA_SEGMENTS: [u16; 2] = [0xfd00, 0xec2];
 
-type Opening = BoxFuture<'static, Result<TokioIo<Box<dyn Stream>>, String>>;
-
-/// The values of `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY`. The default is to use no proxy.
-#[derive(Clone, Default)]
-pub(crate) struct ProxySettings {
+/// The values of `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY`.
+#[derive(Clone)]
+pub struct ProxySettings {
     http: Option<String>,
     https: Option<String>,
     exceptions: String,
@@ -41,28 +26,40 @@ impl fmt::Debug for ProxySettings {
     }
 }
 
-#[derive(Debug, Error)]
-#[error("{0} is not a URL such as http://proxy.example.com:3128")]
-pub(crate) struct InvalidProxy(&'static str);
-
 #[derive(Debug)]
 pub(crate) struct Proxy {
     pub(crate) address: Address,
-    authorization: Option<HeaderValue>,
+    pub(crate) authorization: Option<HeaderValue>,
 }
 
 impl ProxySettings {
-    pub(crate) fn from_environment() -> ProxySettings {
-        let read = |name: &str| variable(&name.to_lowercase()).or_else(|| variable(name));
+    /// Reads `HTTPS_PROXY` and `NO_PROXY`. Plain HTTP stays direct, because a proxy could read it.
+    pub fn for_https() -> ProxySettings {
         ProxySettings {
-            http: read("HTTP_PROXY"),
-            https: read("HTTPS_PROXY"),
-            exceptions: read("NO_PROXY").unwrap_or_default(),
+            http: None,
+            https: variable("HTTPS_PROXY"),
+            exceptions: variable("NO_PROXY").unwrap_or_default(),
         }
     }
 
+    /// Also reads `HTTP_PROXY`.
+    pub fn for_all() -> ProxySettings {
+        ProxySettings {
+            http: variable("HTTP_PROXY"),
+            ..ProxySettings::for_https()
+        }
+    }
+
+    pub(crate) fn includes_http(&self) -> bool {
+        self.http.is_some()
+    }
+
+    pub fn is_direct(&self, server: &Address) -> bool {
+        matches!(self.proxy_for(server), Ok(None))
+    }
+
     /// Returns the proxy for a server, or `None` if the server is reached directly.
-    pub(crate) fn proxy_for(&self, server: &Address) -> Result<Option<Proxy>, InvalidProxy> {
+    pub(crate) fn proxy_for(&self, server: &Address) -> Result<Option<Proxy>, ExchangeError> {
         let (name, url) = match server.is_encrypted {
             true => ("HTTPS_PROXY", &self.https),
             false => ("HTTP_PROXY", &self.http),
@@ -77,10 +74,14 @@ impl ProxySettings {
             .all(url.trim())
             .build_lossy()
             .intercept(&uri);
-        let found = found.ok_or(InvalidProxy(name))?;
+        let invalid = || {
+            let problem = format!("{name} is not a URL such as http://proxy.example.com:3128");
+            ExchangeError::Invalid(problem)
+        };
+        let found = found.ok_or_else(invalid)?;
         let address = Address::parse(&found.uri().to_string(), default_port);
         Ok(Some(Proxy {
-            address: address.ok_or(InvalidProxy(name))?,
+            address: address.ok_or_else(invalid)?,
             authorization: found.basic_auth().cloned(),
         }))
     }
@@ -120,53 +121,10 @@ fn is_local(host: &str) -> bool {
     }
 }
 
-impl Proxy {
-    /// Like [`exchange`](super::exchange), but through this proxy. An HTTPS request uses a tunnel.
-    pub(crate) async fn exchange(
-        &self,
-        server: &Address,
-        tls: Option<Arc<ClientConfig>>,
-        mut request: Request<Bytes>,
-        response_bytes_max: usize,
-    ) -> Result<Response<Bytes>, ExchangeError> {
-        let stream = connect(&self.address, tls.clone()).await;
-        let stream = stream.map_err(|error| self.failure(error))?;
-        if server.is_encrypted {
-            let opening = self.tunnel(stream, self.parse(&server.to_string())?);
-            let tunnel = opening.await.map_err(|reason| self.failure(reason))?;
-            let stream = secure(tunnel.into_inner(), server, tls).await?;
-            return exchange_over(stream, request, response_bytes_max).await;
-        }
-        // The proxy derives `Host` from the URL, and a signature covers that header.
-        let host = request.headers().get(HOST).and_then(|it| it.to_str().ok());
-        let url = format!("http://{}{}", host.unwrap_or(&server.host), request.uri());
-        *request.uri_mut() = self.parse(&url)?;
-        if let Some(value) = self.authorization.clone() {
-            request.headers_mut().insert(PROXY_AUTHORIZATION, value);
-        }
-        exchange_over(stream, request, response_bytes_max).await
-    }
-
-    /// Asks the proxy at the other end of `stream` for a tunnel to `server`.
-    fn tunnel(&self, stream: Box<dyn Stream>, server: Uri) -> Opening {
-        let mut stream = Some(TokioIo::new(stream));
-        let connector = service_fn(move |_: Uri| ready(stream.take().ok_or("no connection")));
-        // The connector is already connected, so it ignores the proxy's URI.
-        let mut tunnel = Tunnel::new(Uri::default(), connector);
-        if let Some(value) = self.authorization.clone() {
-            tunnel = tunnel.with_auth(value);
-        }
-        Box::pin(tunnel.call(server).map_err(|error| root_cause(&error)))
-    }
-
-    fn parse(&self, url: &str) -> Result<Uri, ExchangeError> {
-        url.parse::<Uri>().map_err(|error| self.failure(error))
-    }
-
-    fn failure(&self, reason: impl fmt::Display) -> ExchangeError {
-        let message = format!("cannot use the proxy {} ({reason})", self.address);
-        ExchangeError::Connect(io::Error::other(message))
-    }
+/// Reads a variable. As in curl, its name in lower case takes precedence.
+fn variable(name: &str) -> Option<String> {
+    let read = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
+    read(&name.to_lowercase()).or_else(|| read(name))
 }
 
 #[cfg(test)]

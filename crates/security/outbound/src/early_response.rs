@@ -13,7 +13,7 @@ use tokio::net::TcpStream;
 
 /// A stream that discards what is written after the server has closed the connection. If the server
 /// sent no response, the next read reports the end of the connection.
-pub(super) struct EarlyResponseStream(pub(super) TcpStream);
+pub(crate) struct EarlyResponseStream(pub(crate) TcpStream);
 
 fn discard_if_closed(written: io::Result<usize>, length: usize) -> io::Result<usize> {
     written.or_else(|error| match error.kind() {

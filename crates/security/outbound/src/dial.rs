@@ -4,7 +4,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use tokio::net::{TcpStream, lookup_host};
+use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
@@ -12,14 +12,8 @@ use tokio::time::timeout;
 const ATTEMPT_DELAY: Duration = Duration::from_millis(250);
 const ADDRESSES_MAX: usize = 16;
 
-/// Resolves `host` and connects to whichever of its addresses responds first. This function has no
-/// timeout, so the caller must apply one.
-pub(super) async fn dial(host: &str, port: u16) -> io::Result<TcpStream> {
-    connect_to_any(lookup_host((host, port)).await?.collect()).await
-}
-
 /// Connects to whichever of the addresses responds first. The caller must apply a timeout.
-pub async fn connect_to_any(addresses: Vec<SocketAddr>) -> io::Result<TcpStream> {
+pub(crate) async fn connect_to_any(addresses: Vec<SocketAddr>) -> io::Result<TcpStream> {
     first_to_connect(addresses, TcpStream::connect).await
 }
 
