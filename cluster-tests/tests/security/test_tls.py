@@ -14,6 +14,7 @@ import pytest
 from botocore.config import Config
 from botocore.exceptions import ClientError, SSLError
 
+from squorum_tests.backup.forward_proxy import forward_proxy
 from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.nodes.keys import make_certificates
 from squorum_tests.nodes.node import Node
@@ -134,6 +135,19 @@ def test_commands_speak_tls(node, certificates):
     measured = run("bench", "--endpoint", endpoint, "--ca", ca, "--messages", "100", "--json")
     assert measured.returncode == 0, measured.stderr
     assert json.loads(measured.stdout)["deleted"] == 100
+
+
+def test_commands_use_the_proxy_except_for_loopback(node, certificates):
+    make_certificates(certificates, "node1", "127.0.0.1", "localhost", "sqs.test")
+    node.process.send_signal(signal.SIGHUP)
+    wait_for(lambda: "DNS:sqs.test" in names_in_certificate(node, certificates / "ca.pem"))
+    with forward_proxy(node.admin_port) as proxy:
+        variables = {"HTTPS_PROXY": proxy.url, "AWS_CA_BUNDLE": str(certificates / "ca.pem")}
+        for host, tunnels in [("localhost", 0), ("sqs.test", 1)]:
+            admin = f"https://{host}:{node.admin_port}"
+            done = run_as_user(node.directory, "health", "--admin", admin, **variables)
+            assert done.returncode == 0, done.stdout + done.stderr
+            assert proxy.requests == [("CONNECT", node.admin_port)] * tunnels
 
 
 def test_a_new_certificate_is_taken_without_a_restart(node, certificates):

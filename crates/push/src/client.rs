@@ -58,7 +58,9 @@ impl From<ExchangeError> for TransportError {
             ExchangeError::Tls(reason) => {
                 TransportError::NotConnected(format!("the TLS handshake failed: {reason}"))
             }
-            ExchangeError::ConnectionLost(reason) => TransportError::ConnectionLost(reason),
+            ExchangeError::ConnectionLost(reason) | ExchangeError::Incomplete(reason) => {
+                TransportError::ConnectionLost(reason)
+            }
             ExchangeError::TooLarge(bytes_max) => TransportError::TooLarge(bytes_max),
         }
     }

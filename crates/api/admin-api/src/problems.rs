@@ -2,6 +2,7 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+pub use squorum_status::{Problem, ProblemSeverity};
 
 /// The response to `GET /problems`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -57,110 +58,4 @@ pub struct Diagnosis {
     /// field are listed first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dropped: Option<u64>,
-}
-
-/// The urgency of a problem.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum ProblemSeverity {
-    /// Messages are being lost, or cannot be delivered until someone intervenes.
-    Critical,
-    /// The problem may resolve itself, or may be intentional.
-    Warning,
-}
-
-/// A kind of problem. The variants are ordered from most to least serious.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
-)]
-#[serde(rename_all = "kebab-case")]
-pub enum Problem {
-    /// The redrive policy names a queue that does not exist.
-    DeadLetterQueueMissing,
-    /// The queue's dead-letter queue leads back to the queue itself.
-    DeadLetterLoop,
-    /// The dead-letter queue does not allow this queue as a source.
-    DeadLetterQueueDenied,
-    /// The function of an event source mapping keeps failing or cannot be called.
-    FailingFunction,
-    /// A subscription cannot deliver messages, or has recently dropped some.
-    FailingSubscription,
-    /// The runs of a schedule group keep failing.
-    FailingSchedules,
-    /// No schedule in a group is running, because its runner is waiting.
-    WaitingSchedules,
-    /// A schedule group has recently dropped or skipped runs.
-    LostRuns,
-    /// Messages in a FIFO group are waiting behind one that keeps failing or is overdue.
-    BlockedGroup,
-    /// A message has been received at least 10 times, and no dead-letter queue will take it.
-    PoisonMessage,
-    /// A message has been in flight for a minute, and no message was deleted in that time.
-    HungConsumer,
-    /// Messages have expired in the last hour, or are in the last fifth of their retention period.
-    ExpiringMessages,
-    /// A pause or a retry delay lasts so long that messages will expire.
-    ExpiryRisk,
-    /// The queue is paused, or its messages are waiting for a paused mapping.
-    Paused,
-    /// The queue has reached its `max-messages`, so sends are throttled.
-    QueueFull,
-    /// A move task of the queue cannot make progress.
-    StalledRedrive,
-    /// Messages have been waiting for at least a minute, no consumer has polled in that time, and
-    /// no message is in flight.
-    NoConsumer,
-    /// Messages have been waiting for at least a minute even though consumers are active.
-    Backlog,
-    /// Messages are waiting because of `max-rate` or `max-in-flight`.
-    Limited,
-    /// Messages were moved to the dead-letter queue in the last hour.
-    DeadLetters,
-    /// The queue is a dead-letter queue and contains visible messages.
-    HoldsDeadLetters,
-    /// The queue has control tags that have no effect.
-    InactiveControls,
-}
-
-impl Problem {
-    /// Returns the name used in JSON and in metrics.
-    pub fn name(self) -> String {
-        self.text().replace(' ', "-")
-    }
-
-    /// Returns a short description for use in a table.
-    pub fn text(self) -> &'static str {
-        match self {
-            Problem::DeadLetterQueueMissing => "dead-letter queue missing",
-            Problem::DeadLetterLoop => "dead-letter loop",
-            Problem::DeadLetterQueueDenied => "dead-letter queue denied",
-            Problem::FailingFunction => "failing function",
-            Problem::FailingSubscription => "failing subscription",
-            Problem::FailingSchedules => "failing schedules",
-            Problem::WaitingSchedules => "waiting schedules",
-            Problem::LostRuns => "lost runs",
-            Problem::BlockedGroup => "blocked group",
-            Problem::PoisonMessage => "poison message",
-            Problem::HungConsumer => "hung consumer",
-            Problem::ExpiringMessages => "expiring messages",
-            Problem::ExpiryRisk => "expiry risk",
-            Problem::Paused => "paused",
-            Problem::QueueFull => "queue full",
-            Problem::StalledRedrive => "stalled redrive",
-            Problem::NoConsumer => "no consumer",
-            Problem::Backlog => "backlog",
-            Problem::Limited => "limited",
-            Problem::DeadLetters => "dead letters",
-            Problem::HoldsDeadLetters => "holds dead letters",
-            Problem::InactiveControls => "inactive controls",
-        }
-    }
-
-    pub fn severity(self) -> ProblemSeverity {
-        match self {
-            Problem::WaitingSchedules | Problem::HungConsumer => ProblemSeverity::Warning,
-            _ if self <= Problem::ExpiringMessages => ProblemSeverity::Critical,
-            _ => ProblemSeverity::Warning,
-        }
-    }
 }

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use super::{
-    Backlogs, Diagnosis, FEW_QUEUES, Freshness, QueueOverview, QueuesOverview, Subscribers,
-    metadata_version, wire,
+    Backlogs, FEW_QUEUES, Freshness, ObservedSymptom, QueueOverview, QueuesOverview, Subscribers,
+    metadata_version,
 };
 use squorum_proto::decode_shards;
 use squorum_proto::gateway::ReadOverviewResponse;
@@ -29,7 +29,7 @@ use squorum_node::traffic;
 /// The time for which a subscription without a backlog is reported after its last failure.
 const RECENT_FAILURE_MS: u64 = 5 * 60 * 1000;
 
-/// The start time of each current problem, keyed by queue and `Problem::onset_number`.
+/// The start time of each current problem, keyed by queue and `ObservedSymptom::onset_number`.
 pub(super) type Onsets = HashMap<(QueueId, u32), Timestamp>;
 
 /// The state that is carried from one overview to the next.
@@ -137,7 +137,7 @@ impl Collector {
         }
         for problem in recorded.problems {
             let of_queue = problems.entry(QueueId(problem.queue)).or_default();
-            of_queue.extend(wire::decode_problem(problem));
+            of_queue.extend(ObservedSymptom::decode(problem));
         }
         let mut traffic: HashMap<_, _> = recorded
             .traffic
@@ -222,9 +222,14 @@ impl Collector {
 }
 
 /// Gives the problems that were already known their earlier start times, and records all start times.
-fn carry_onsets(queue: QueueId, problems: &mut [Diagnosis], known: &Onsets, next: &mut Onsets) {
+fn carry_onsets(
+    queue: QueueId,
+    problems: &mut [ObservedSymptom],
+    known: &Onsets,
+    next: &mut Onsets,
+) {
     for diagnosis in problems {
-        if let Some(number) = diagnosis.problem.onset_number() {
+        if let Some(number) = diagnosis.onset_number() {
             diagnosis.since = *known.get(&(queue, number)).unwrap_or(&diagnosis.since);
             next.insert((queue, number), diagnosis.since);
         }

@@ -10,9 +10,9 @@ use squorum_types::service::ServiceError;
 
 use super::diagnosis::WAIT_MAX;
 use super::shard_totals::ShardTotals;
-use super::{StuckMessage, wire};
 use squorum_host::Node;
 use squorum_node::operations::replica_reads::Queries;
+use squorum_proto::gateway::UnfinishedMessage;
 
 /// Maximum number of pairs of a queue and a shard to inspect for one overview. If more are
 /// suspicious, they take turns.
@@ -21,7 +21,7 @@ const INSPECTIONS_MAX: usize = 500;
 /// The result of inspecting one queue.
 #[derive(Debug)]
 pub(super) struct Inspection {
-    pub(super) unfinished: Vec<StuckMessage>,
+    pub(super) unfinished: Vec<UnfinishedMessage>,
     pub(super) processing_time: Duration,
 }
 
@@ -65,7 +65,7 @@ impl Inspections {
             .await;
         for message in reports.into_values().flat_map(|report| report.unfinished) {
             if let Some(inspection) = results.get_mut(&QueueId(message.queue)) {
-                inspection.unfinished.push(wire::decode_stuck(message));
+                inspection.unfinished.push(message);
             }
         }
         self.results.extend(results);

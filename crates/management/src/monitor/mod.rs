@@ -26,12 +26,12 @@ mod members;
 mod messages;
 mod outcomes;
 mod overview;
-mod problem;
 mod recorder;
 mod remote;
 mod reports;
 mod shard_totals;
 mod subscribers;
+mod symptom;
 mod wire;
 
 use std::collections::HashSet;
@@ -53,12 +53,12 @@ pub use self::messages::Backlogs;
 use self::outcomes::OutcomeLog;
 pub use self::outcomes::{OutcomeCounts, OutcomeSeries};
 pub use self::overview::{QueueOverview, QueuesOverview};
-pub use self::problem::{Diagnosis, Problem};
 use self::shard_totals::ShardTotals;
 pub use self::subscribers::Subscribers;
+pub use self::symptom::{ObservedSymptom, Symptom};
 use squorum_host::Node;
 use squorum_node::error::{failed_read, internal};
-pub use squorum_node::operations::replica_reads::reports::{QueueMessages, StuckMessage};
+pub use squorum_node::operations::replica_reads::reports::QueueMessages;
 pub use squorum_node::replicas::Expiry;
 
 /// With up to this many queues, an overview is cheap enough to build for every request.

@@ -7,7 +7,7 @@ use squorum_types::service::QueueInfo;
 use squorum_types::{NodeId, ShardId, Timestamp};
 use tokio::time::Instant;
 
-use super::{Backlogs, Diagnosis, QueueMessages, Subscribers};
+use super::{Backlogs, ObservedSymptom, QueueMessages, Subscribers};
 use squorum_node::traffic::QueueTraffic;
 
 #[derive(Debug)]
@@ -45,7 +45,7 @@ pub struct QueueOverview {
     /// The keys of the tags that look like controls but have no effect.
     pub inactive_tags: Vec<String>,
     /// The queue's problems, most serious first.
-    pub problems: Vec<Diagnosis>,
+    pub problems: Vec<ObservedSymptom>,
 }
 
 impl QueuesOverview {

@@ -141,7 +141,7 @@ impl Monitor {
                 .extend(queue.problems.iter().filter_map(|diagnosis| {
                     Some(Onset {
                         queue: queue.queue.id.0,
-                        problem: diagnosis.problem.onset_number()?,
+                        problem: diagnosis.onset_number()?,
                         since_ms: diagnosis.since.0,
                     })
                 }));

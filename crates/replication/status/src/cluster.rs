@@ -3,8 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::catalog::findings::{FindingKind, Severity};
 use crate::finding::Finding;
-use crate::kind::{FindingKind, Severity};
 use crate::scrub::ScrubStatus;
 
 /// The status of a cluster as seen by one node.

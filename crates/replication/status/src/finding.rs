@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::kind::{FindingKind, Severity};
+use crate::catalog::findings::{FindingKind, Severity};
 
 /// A problem or an ongoing change that an operator should be aware of.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -6,19 +6,20 @@
 //! The doc comments on the types are also the source of the admin API reference. They describe the
 //! JSON representation, so they say "null" rather than `None`.
 
+mod catalog;
 mod cluster;
 mod finding;
-mod kind;
 #[cfg(test)]
 mod reference;
 mod scrub;
 mod task;
 
+pub use self::catalog::findings::{FindingKind, Severity};
+pub use self::catalog::problems::{Problem, ProblemSeverity};
 pub use self::cluster::{
     ClusterHealth, ClusterStatus, GroupCondition, GroupStatus, MembershipStatus, NodeState,
     NodeStatus, PlacementStatus, ReplicaStatus, Standing, WaitingNode,
 };
 pub use self::finding::Finding;
-pub use self::kind::{FindingKind, Severity};
 pub use self::scrub::ScrubStatus;
 pub use self::task::{TaskState, TaskStatus};

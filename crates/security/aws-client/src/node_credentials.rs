@@ -121,3 +121,36 @@ impl ProvideCredentials for FreshChain {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicUsize, Ordering};
+    use std::time::SystemTime;
+
+    use aws_credential_types::credential_fn::provide_credentials_fn;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn valid_credentials_outlast_a_failed_refresh_unless_they_were_rejected() {
+        static LOADS: AtomicUsize = AtomicUsize::new(0);
+        let provider = provide_credentials_fn(|| async {
+            let soon = SystemTime::now() + Duration::from_secs(9);
+            match LOADS.fetch_add(1, Ordering::Relaxed) {
+                0 => Ok(Credentials::new("id", "secret", None, Some(soon), "test")),
+                _ => Err(CredentialsError::provider_error("STS is down")),
+            }
+        });
+        let credentials = NodeCredentials {
+            chain: SharedIdentityResolver::new(SharedCredentialsProvider::new(provider)),
+            cache: Mutex::new((empty_cache().0, Instant::now() - AGE_MIN)),
+        };
+        let first = credentials.get(LOAD_TIMEOUT).await;
+        assert!(first.is_ok());
+        assert_eq!(credentials.get(LOAD_TIMEOUT).await, first);
+        assert_eq!(LOADS.load(Ordering::Relaxed), 2);
+        credentials.expire();
+        let failure = Err("STS is down".to_owned());
+        assert_eq!(credentials.get(LOAD_TIMEOUT).await, failure);
+    }
+}

@@ -80,9 +80,11 @@ impl Transport {
         let server =
             Address::of(request.uri()).ok_or("the URL must start with http:// or https://")?;
         if let Some(own_variable) = sign_on_variable(&request) {
+            if self.destination.as_ref().is_some_and(|it| !is_aws(it)) {
+                return Err("single sign-on is used only for requests to AWS".into());
+            }
             // `AWS_ENDPOINT_URL` usually names a Squorum cluster, but the SDK applies it everywhere.
-            let is_aws = AWS_DOMAINS.iter().any(|it| server.host.ends_with(it));
-            if !is_aws && variable(own_variable).is_none() {
+            if !is_aws(&server) && variable(own_variable).is_none() {
                 return Err(format!(
                     "refusing to send the single sign-on token to {server}; unset AWS_ENDPOINT_URL \
                      and the profile's endpoint_url, or set {own_variable}"
@@ -99,6 +101,10 @@ impl Transport {
         }
         Ok(request)
     }
+}
+
+fn is_aws(server: &Address) -> bool {
+    AWS_DOMAINS.iter().any(|it| server.host.ends_with(it))
 }
 
 /// If a request carries a token of IAM Identity Center, returns the variable for its endpoint.

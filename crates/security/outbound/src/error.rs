@@ -15,6 +15,8 @@ pub enum ExchangeError {
     Tls(String),
     #[error("connection lost: {0}")]
     ConnectionLost(String),
+    #[error("incomplete response: {0}")]
+    Incomplete(String),
     #[error("the response is larger than {0} bytes")]
     TooLarge(usize),
 }

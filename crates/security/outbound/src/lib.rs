@@ -115,7 +115,7 @@ impl HttpClient {
                 Err(error) if error.is::<LengthLimitError>() => {
                     Err(ExchangeError::TooLarge(bytes_max))
                 }
-                Err(error) => Err(ExchangeError::ConnectionLost(root_cause(&*error))),
+                Err(error) => Err(ExchangeError::Incomplete(root_cause(&*error))),
             }
         })
     }

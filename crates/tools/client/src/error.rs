@@ -64,7 +64,9 @@ impl RequestError {
             ExchangeError::Tls(error) => RequestError::Tls(address, error),
             ExchangeError::ConnectionLost(error) => RequestError::ConnectionLost(address, error),
             ExchangeError::Invalid(reason) => RequestError::Other(reason),
-            ExchangeError::TooLarge(_) => RequestError::InvalidResponse(address, error.to_string()),
+            ExchangeError::Incomplete(_) | ExchangeError::TooLarge(_) => {
+                RequestError::InvalidResponse(address, error.to_string())
+            }
         }
     }
 

@@ -52,7 +52,7 @@ pub(crate) fn all(
         .filter(|it| visible.is_none_or(|ids| ids.contains(&it.queue.id)))
         .flat_map(|queue| reported(queue).map(move |it| (queue, it)));
     let mut of_queues = Vec::from_iter(of_queues);
-    of_queues.sort_by_key(|(_, it)| rank(rank_of(&it.problem), it.since.0));
+    of_queues.sort_by_key(|(_, it)| rank(rank_of(&it.symptom), it.since.0));
 
     // A mapping whose queue exists has already been reported as a problem of that queue.
     let jobs = overview
@@ -93,7 +93,7 @@ pub(crate) fn all(
         let policy = queue.queue.attributes.redrive_policy.as_ref();
         let (resource, target) = (queue.queue.arn().to_string(), policy.map(|it| &it.target));
         let diagnosis = explain(queue, it, overview.at);
-        (rank_of(&it.problem), resource, target, diagnosis)
+        (rank_of(&it.symptom), resource, target, diagnosis)
     });
     let mut problems = Vec::from_iter(of_jobs.chain(of_queues));
     problems.sort_by_key(|(order, .., it)| (it.dropped.is_none(), rank(*order, it.since_ms)));

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
-use squorum_admin_api::problems::{Diagnosis, Problem as Kind};
+use squorum_admin_api::problems::{Diagnosis, Problem};
 use squorum_management::QueueOverview;
-use squorum_management::monitor::{self, Expiry, Problem, StuckMessage};
-use squorum_types::Timestamp;
+use squorum_management::monitor::{ObservedSymptom, Symptom};
+use squorum_proto::gateway::{Expiring, Nothing, UnfinishedMessage};
 use squorum_types::controls::Control;
 use squorum_types::names::PROCESSING_TIME_TAG;
+use squorum_types::{MessageId, Timestamp};
 
 use super::text::{argument, count, duration};
 use super::{new, of_job};
@@ -16,57 +17,55 @@ pub(super) const POLL_ADVICE: &str = "If consumers sleep after an empty receive,
     (ReceiveMessageWaitTimeSeconds) instead, or add burst=N to max-rate.";
 const REDRIVE_ADVICE: &str = "Fix the causes that `squorum queue causes` lists for this queue. Then redrive the dead letters.";
 
-pub(crate) fn kind_of(problem: &Problem) -> Kind {
-    match problem {
-        Problem::DeadLetterQueueMissing => Kind::DeadLetterQueueMissing,
-        Problem::DeadLetterLoop => Kind::DeadLetterLoop,
-        Problem::DeadLetterQueueDenied => Kind::DeadLetterQueueDenied,
-        Problem::FailingFunction(_) => Kind::FailingFunction,
-        Problem::BlockedGroup(_) => Kind::BlockedGroup,
-        Problem::PoisonMessage(_) => Kind::PoisonMessage,
-        Problem::HungConsumer(_) => Kind::HungConsumer,
-        Problem::Expiring { .. } => Kind::ExpiringMessages,
-        Problem::PauseOutlastsRetention | Problem::RetriesOutlastRetention(_) => Kind::ExpiryRisk,
-        Problem::Paused | Problem::MappingPaused(_) => Kind::Paused,
-        Problem::Full => Kind::QueueFull,
-        Problem::StalledMove(_) => Kind::StalledRedrive,
-        Problem::NoConsumer => Kind::NoConsumer,
-        Problem::Backlog => Kind::Backlog,
-        Problem::Limited => Kind::Limited,
-        Problem::InactiveControls => Kind::InactiveControls,
-        Problem::DeadLetters { .. } => Kind::DeadLetters,
-        Problem::HoldsDeadLetters => Kind::HoldsDeadLetters,
+pub(crate) fn kind_of(symptom: &Symptom) -> Problem {
+    match symptom {
+        Symptom::DeadLetterQueueMissing(_) => Problem::DeadLetterQueueMissing,
+        Symptom::DeadLetterLoop(_) => Problem::DeadLetterLoop,
+        Symptom::DeadLetterQueueDenied(_) => Problem::DeadLetterQueueDenied,
+        Symptom::FailingFunction(_) => Problem::FailingFunction,
+        Symptom::BlockedGroup(_) => Problem::BlockedGroup,
+        Symptom::PoisonMessage(_) => Problem::PoisonMessage,
+        Symptom::HungConsumer(_) => Problem::HungConsumer,
+        Symptom::Expiring(_) => Problem::ExpiringMessages,
+        Symptom::PauseOutlastsRetention(_) | Symptom::RetriesOutlastRetention(_) => {
+            Problem::ExpiryRisk
+        }
+        Symptom::Paused(_) | Symptom::MappingPaused(_) => Problem::Paused,
+        Symptom::Full(_) => Problem::QueueFull,
+        Symptom::StalledMove(_) => Problem::StalledRedrive,
+        Symptom::NoConsumer(_) => Problem::NoConsumer,
+        Symptom::Backlog(_) => Problem::Backlog,
+        Symptom::Limited(_) => Problem::Limited,
+        Symptom::InactiveControls(_) => Problem::InactiveControls,
+        Symptom::DeadLetters(_) => Problem::DeadLetters,
+        Symptom::HoldsDeadLetters(_) => Problem::HoldsDeadLetters,
     }
 }
 
 /// Returns a key that sorts the most serious problems first.
-pub(crate) fn rank_of(problem: &Problem) -> (Kind, u8) {
-    match problem {
+pub(crate) fn rank_of(symptom: &Symptom) -> (Problem, u8) {
+    match symptom {
         // This risk comes from the settings alone, so no message is affected yet.
-        Problem::RetriesOutlastRetention(_) => (Kind::HoldsDeadLetters, 1),
-        problem => (kind_of(problem), 0),
+        Symptom::RetriesOutlastRetention(_) => (Problem::HoldsDeadLetters, 1),
+        symptom => (kind_of(symptom), 0),
     }
 }
 
 /// Returns a queue's problems. Waiting messages are left out if another problem explains them.
-pub(crate) fn reported(queue: &QueueOverview) -> impl Iterator<Item = &monitor::Diagnosis> {
+pub(crate) fn reported(queue: &QueueOverview) -> impl Iterator<Item = &ObservedSymptom> {
     let is_explained = queue.problems.iter().any(|it| {
         matches!(
-            it.problem,
-            Problem::FailingFunction(_) | Problem::BlockedGroup(_) | Problem::HungConsumer(_)
+            it.symptom,
+            Symptom::FailingFunction(_) | Symptom::BlockedGroup(_) | Symptom::HungConsumer(_)
         )
     });
     queue
         .problems
         .iter()
-        .filter(move |it| !(is_explained && it.problem == Problem::Backlog))
+        .filter(move |it| !(is_explained && matches!(it.symptom, Symptom::Backlog(_))))
 }
 
-pub(crate) fn explain(
-    queue: &QueueOverview,
-    found: &monitor::Diagnosis,
-    now: Timestamp,
-) -> Diagnosis {
+pub(crate) fn explain(queue: &QueueOverview, found: &ObservedSymptom, now: Timestamp) -> Diagnosis {
     let policy = queue.queue.attributes.redrive_policy.as_ref();
     let target = policy
         .map(|policy| argument(&policy.target))
@@ -79,28 +78,28 @@ pub(crate) fn explain(
         found,
         now,
     };
-    match &found.problem {
-        Problem::DeadLetterQueueMissing => subject.missing_target(),
-        Problem::DeadLetterQueueDenied => subject.denied_target(),
-        Problem::DeadLetterLoop => subject.dead_letter_loop(),
-        Problem::FailingFunction(job) => of_job(job),
-        Problem::BlockedGroup(message) => subject.blocked_group(message),
-        Problem::PoisonMessage(message) => subject.poison_message(message),
-        Problem::HungConsumer(message) => subject.hung_consumer(message),
-        Problem::Expiring { expired, time_left } => {
-            subject.expiring(expired.as_deref(), *time_left)
+    match &found.symptom {
+        Symptom::DeadLetterQueueMissing(_) => subject.missing_target(),
+        Symptom::DeadLetterQueueDenied(_) => subject.denied_target(),
+        Symptom::DeadLetterLoop(_) => subject.dead_letter_loop(),
+        Symptom::FailingFunction(job) => of_job(job),
+        Symptom::BlockedGroup(message) => subject.blocked_group(message),
+        Symptom::PoisonMessage(message) => subject.poison_message(message),
+        Symptom::HungConsumer(message) => subject.hung_consumer(message),
+        Symptom::Expiring(expiring) => subject.expiring(expiring),
+        Symptom::NoConsumer(_) | Symptom::Backlog(_) => subject.waiting(),
+        Symptom::Paused(_) => subject.paused(),
+        Symptom::MappingPaused(function) => subject.mapping_paused(function),
+        Symptom::PauseOutlastsRetention(_) => subject.pause_outlasts_retention(),
+        Symptom::Full(_) => subject.full(),
+        Symptom::StalledMove(stall) => subject.stalled_move(stall),
+        Symptom::Limited(_) => subject.limited(),
+        Symptom::RetriesOutlastRetention(total) => {
+            subject.retries_outlast_retention(Duration::from_millis(*total))
         }
-        Problem::NoConsumer | Problem::Backlog => subject.waiting(),
-        Problem::Paused => subject.paused(),
-        Problem::MappingPaused(function) => subject.mapping_paused(function),
-        Problem::PauseOutlastsRetention => subject.pause_outlasts_retention(),
-        Problem::Full => subject.full(),
-        Problem::StalledMove(stall) => subject.stalled_move(stall),
-        Problem::Limited => subject.limited(),
-        Problem::RetriesOutlastRetention(total) => subject.retries_outlast_retention(*total),
-        Problem::InactiveControls => subject.inactive_controls(),
-        Problem::DeadLetters { held } => subject.dead_letters(*held),
-        Problem::HoldsDeadLetters => subject.holds_dead_letters(),
+        Symptom::InactiveControls(_) => subject.inactive_controls(),
+        Symptom::DeadLetters(held) => subject.dead_letters(*held),
+        Symptom::HoldsDeadLetters(_) => subject.holds_dead_letters(),
     }
 }
 
@@ -111,7 +110,7 @@ pub(super) struct Subject<'a> {
     /// The dead-letter queue, or an empty string if there is no redrive policy.
     target: String,
     target_name: &'a str,
-    found: &'a monitor::Diagnosis,
+    found: &'a ObservedSymptom,
     now: Timestamp,
 }
 
@@ -158,37 +157,37 @@ impl Subject<'_> {
         self.diagnosis(cause, next_step, None)
     }
 
-    fn blocked_group(&self, message: &StuckMessage) -> Diagnosis {
+    fn blocked_group(&self, message: &UnfinishedMessage) -> Diagnosis {
         let cause = format!(
             "The group {} has {} waiting behind {}, which has been received {} in {} without being \
              deleted.",
-            message.delivery.group_id,
-            count(message.delivery.blocked_messages, "message"),
+            message.group_id,
+            count(message.blocked_messages, "message"),
             name_of(message),
-            count(message.delivery.receive_count, "time"),
+            count(message.receive_count, "time"),
             self.elapsed(),
         );
         let has_retry_delay = self.queue.queue.controls.retry_delay.is_some();
-        let next_step = match has_retry_delay && message.delivery.in_flight_since.is_none() {
+        let next_step = match has_retry_delay && message.in_flight_since_ms.is_none() {
             true => "That message waits for its retry. Inspect it, and then release or delete it.",
             false => "Inspect that message, and then fix the consumer or delete the message.",
         };
         self.about(message, cause, next_step)
     }
 
-    fn poison_message(&self, message: &StuckMessage) -> Diagnosis {
+    fn poison_message(&self, message: &UnfinishedMessage) -> Diagnosis {
         let cause = format!(
             "Consumers keep receiving {} without deleting it. It has been received {} times, and the \
              queue has no working dead-letter queue.",
             name_of(message),
-            message.delivery.receive_count,
+            message.receive_count,
         );
         let next_step = "Inspect the message, and then fix the consumer or delete the message. Add a \
                          dead-letter queue to catch such messages in the future.";
         self.about(message, cause, next_step)
     }
 
-    fn hung_consumer(&self, message: &StuckMessage) -> Diagnosis {
+    fn hung_consumer(&self, message: &UnfinishedMessage) -> Diagnosis {
         let last = self.queue.traffic.received.last.as_ref();
         let client = last.map(|it| format!(" The last receive request came from {}.", it.address));
         let cause = format!(
@@ -209,10 +208,13 @@ impl Subject<'_> {
         }
     }
 
-    fn expiring(&self, expired: Option<&Expiry>, time_left: Option<Duration>) -> Diagnosis {
+    fn expiring(&self, expiring: &Expiring) -> Diagnosis {
+        let time_left = expiring.time_left_ms.map(Duration::from_millis);
         let sentences = [
-            expired.map(|it| {
-                let ago = duration(Duration::from_millis(self.now.ms_since(it.last_at)));
+            expiring.expired.map(|it| {
+                let ago = duration(Duration::from_millis(
+                    self.now.ms_since(Timestamp(it.last_at_ms)),
+                ));
                 format!(
                     "{} expired without being processed, most recently {ago} ago.",
                     count(it.messages, "message")
@@ -225,12 +227,12 @@ impl Subject<'_> {
             )),
         ];
         let cause = Vec::from_iter(sentences.into_iter().flatten()).join(" ");
-        let has = |problem| self.queue.problems.iter().any(|it| it.problem == problem);
+        let has = |symptom| self.queue.problems.iter().any(|it| it.symptom == symptom);
         let next_step = if self.queue.is_dead_letter_queue {
             "Redrive the messages, or increase MessageRetentionPeriod."
-        } else if has(Problem::Paused) {
+        } else if has(Symptom::Paused(Nothing {})) {
             "Resume the queue, or increase MessageRetentionPeriod."
-        } else if has(Problem::Limited) {
+        } else if has(Symptom::Limited(Nothing {})) {
             "Raise the queue's limits, or increase MessageRetentionPeriod."
         } else {
             "Start or add consumers, or increase MessageRetentionPeriod."
@@ -250,7 +252,7 @@ impl Subject<'_> {
 
     fn waiting(&self) -> Diagnosis {
         let (waiting, traffic) = (self.backlog(), &self.queue.traffic);
-        if self.found.problem == Problem::NoConsumer {
+        if let Symptom::NoConsumer(_) = self.found.symptom {
             let cause = format!("{waiting} No client has polled the queue in the last minute.");
             return self.diagnosis(cause, "Check that the consumers are running.", None);
         }
@@ -300,13 +302,11 @@ impl Subject<'_> {
         )
     }
 
-    fn about(&self, message: &StuckMessage, cause: String, next_step: &str) -> Diagnosis {
-        let command = message
-            .id
-            .map(|id| format!("queue peek {} --id {id}", self.name));
+    fn about(&self, message: &UnfinishedMessage, cause: String, next_step: &str) -> Diagnosis {
+        let command = id_of(message).map(|id| format!("queue peek {} --id {id}", self.name));
         Diagnosis {
-            message_id: message.id.map(|id| id.to_string()),
-            group_id: Some(message.delivery.group_id.clone()).filter(|id| !id.is_empty()),
+            message_id: id_of(message).map(|id| id.to_string()),
+            group_id: Some(message.group_id.clone()).filter(|id| !id.is_empty()),
             ..self.diagnosis(cause, next_step, command)
         }
     }
@@ -320,7 +320,7 @@ impl Subject<'_> {
         Diagnosis {
             command: arguments.map(|arguments| format!("squorum {arguments}")),
             ..new(
-                kind_of(&self.found.problem),
+                kind_of(&self.found.symptom),
                 self.found.since,
                 cause,
                 next_step,
@@ -333,10 +333,13 @@ impl Subject<'_> {
     }
 }
 
-fn name_of(message: &StuckMessage) -> String {
-    message
-        .id
-        .map_or("a corrupt message".to_owned(), |id| format!("message {id}"))
+/// Returns `None` if the stored message is corrupt.
+fn id_of(message: &UnfinishedMessage) -> Option<MessageId> {
+    message.id[..].try_into().ok().map(MessageId)
+}
+
+fn name_of(message: &UnfinishedMessage) -> String {
+    id_of(message).map_or("a corrupt message".to_owned(), |id| format!("message {id}"))
 }
 
 #[cfg(test)]
@@ -347,16 +350,28 @@ mod tests {
 
     #[test]
     fn a_problem_is_reported_as_its_own_kind() {
-        let retries = Problem::RetriesOutlastRetention(Duration::ZERO);
+        let retries = Symptom::RetriesOutlastRetention(0);
         for (problem, kind, severity) in [
-            (Problem::DeadLetterLoop, "dead-letter-loop", "critical"),
-            (Problem::PauseOutlastsRetention, "expiry-risk", "warning"),
+            (
+                Symptom::DeadLetterLoop(Nothing {}),
+                "dead-letter-loop",
+                "critical",
+            ),
+            (
+                Symptom::PauseOutlastsRetention(Nothing {}),
+                "expiry-risk",
+                "warning",
+            ),
             (retries, "expiry-risk", "warning"),
-            (Problem::Paused, "paused", "warning"),
-            (Problem::Full, "queue-full", "warning"),
-            (Problem::Backlog, "backlog", "warning"),
-            (Problem::Limited, "limited", "warning"),
-            (Problem::InactiveControls, "inactive-controls", "warning"),
+            (Symptom::Paused(Nothing {}), "paused", "warning"),
+            (Symptom::Full(Nothing {}), "queue-full", "warning"),
+            (Symptom::Backlog(Nothing {}), "backlog", "warning"),
+            (Symptom::Limited(Nothing {}), "limited", "warning"),
+            (
+                Symptom::InactiveControls(Nothing {}),
+                "inactive-controls",
+                "warning",
+            ),
         ] {
             let found = json!(new(kind_of(&problem), Timestamp(0), String::new(), ""));
             let fields = ["problem", "kind", "severity"].map(|name| &found[name]);

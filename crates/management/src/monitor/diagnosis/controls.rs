@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
-use squorum_queue::UnfinishedMessage;
+use squorum_proto::gateway::{Nothing, UnfinishedMessage};
 use squorum_types::controls::{Controls, UNTIL_RESUMED};
 
-use super::{Evidence, Found, Problem, Redrive, WAIT_MAX};
+use super::{Evidence, Found, Redrive, Symptom, WAIT_MAX};
 
 /// Consumers that use this many tenths of a limit are considered to be held back by it.
 const LIMITED_TENTHS: u64 = 8;
 
 impl Evidence<'_> {
     pub(super) fn paused(&self) -> Found {
-        (self.is_paused()).then(|| (Problem::Paused, self.since_previous()))
+        (self.is_paused()).then(|| (Symptom::Paused(Nothing {}), self.since_previous()))
     }
 
     /// Warns if the oldest message expires before the pause ends. If the pause has no end, this warns
@@ -24,13 +24,18 @@ impl Evidence<'_> {
             UNTIL_RESUMED => retention / 2,
             until => Duration::from_millis(until.ms_since(self.now)),
         };
-        (age + rest >= retention && self.expiring().is_none())
-            .then(|| (Problem::PauseOutlastsRetention, self.since_previous()))
+        (age + rest >= retention && self.expiring().is_none()).then(|| {
+            (
+                Symptom::PauseOutlastsRetention(Nothing {}),
+                self.since_previous(),
+            )
+        })
     }
 
     pub(super) fn full(&self) -> Found {
         let limit = self.controls().limits.messages_max?;
-        (self.messages.total() >= limit.into()).then(|| (Problem::Full, self.since_previous()))
+        (self.messages.total() >= limit.into())
+            .then(|| (Symptom::Full(Nothing {}), self.since_previous()))
     }
 
     /// Warns if a failing message would expire before its last retry, or on arrival in a standard
@@ -59,7 +64,7 @@ impl Evidence<'_> {
         let total = Duration::from_millis(total_ms);
         (total >= retention).then(|| {
             (
-                Problem::RetriesOutlastRetention(total),
+                Symptom::RetriesOutlastRetention(total_ms),
                 self.since_previous(),
             )
         })
@@ -67,7 +72,7 @@ impl Evidence<'_> {
 
     pub(super) fn inactive_controls(&self) -> Found {
         let has_any = !self.entry.inactive_tags.is_empty();
-        has_any.then(|| (Problem::InactiveControls, self.since_previous()))
+        has_any.then(|| (Symptom::InactiveControls(Nothing {}), self.since_previous()))
     }
 
     pub(super) fn is_paused(&self) -> bool {
@@ -94,7 +99,7 @@ impl Evidence<'_> {
     /// Returns `true` if a message may be waiting for the end of its retry delay.
     pub(super) fn may_be_waiting(&self, message: &UnfinishedMessage) -> bool {
         let has_waiting = self.controls().retry_delay.is_some() && self.messages.delayed > 0;
-        has_waiting && message.in_flight_since.is_none()
+        has_waiting && message.in_flight_since_ms.is_none()
     }
 
     fn controls(&self) -> &Controls {

@@ -6,12 +6,13 @@ use std::cmp::Reverse;
 use std::time::Duration;
 
 use squorum_proto::gateway::StalledMove;
+use squorum_proto::gateway::{Expiring, Nothing, UnfinishedMessage};
 use squorum_proto::push::JobReport;
-use squorum_queue::UnfinishedMessage;
 use squorum_types::Timestamp;
 
 use super::catalog::{Entry, Redrive};
-use super::{Diagnosis, Expiry, Problem, QueueMessages, StuckMessage};
+use super::{Expiry, ObservedSymptom, QueueMessages, Symptom};
+use squorum_node::operations::replica_reads::reports::encode_expiry;
 use squorum_node::replicas::SUSPECT_RECEIVES;
 use squorum_node::traffic::{QueueTraffic, RecentCalls};
 
@@ -28,7 +29,7 @@ pub(super) struct Evidence<'a> {
     pub(super) entry: &'a Entry,
     pub(super) messages: &'a QueueMessages,
     pub(super) traffic: &'a QueueTraffic,
-    pub(super) unfinished: &'a [StuckMessage],
+    pub(super) unfinished: &'a [UnfinishedMessage],
     /// The time that a consumer may need for one message.
     pub(super) processing_time: Duration,
     pub(super) expired: Option<Expiry>,
@@ -45,11 +46,11 @@ pub(super) struct Evidence<'a> {
 }
 
 /// Returns the problems of a queue, most serious first.
-pub(super) fn diagnose(evidence: &Evidence<'_>) -> Vec<Diagnosis> {
+pub(super) fn diagnose(evidence: &Evidence<'_>) -> Vec<ObservedSymptom> {
     let blocked_group = evidence.blocked_group();
     let poison_message = match (evidence.poison_message(), &blocked_group) {
         // A message that blocks its group is reported only once.
-        (Some((Problem::PoisonMessage(one), _)), Some((Problem::BlockedGroup(other), _)))
+        (Some((Symptom::PoisonMessage(one), _)), Some((Symptom::BlockedGroup(other), _)))
             if one == *other =>
         {
             None
@@ -73,14 +74,14 @@ pub(super) fn diagnose(evidence: &Evidence<'_>) -> Vec<Diagnosis> {
         evidence.inactive_controls(),
     ];
     let problems = problems.into_iter().flatten();
-    let diagnoses = problems.map(|(problem, since)| Diagnosis {
-        problem,
+    let diagnoses = problems.map(|(symptom, since)| ObservedSymptom {
+        symptom,
         since: since.min(evidence.now),
     });
     diagnoses.collect()
 }
 
-type Found = Option<(Problem, Timestamp)>;
+type Found = Option<(Symptom, Timestamp)>;
 
 impl Evidence<'_> {
     fn broken_redrive_policy(&self) -> Found {
@@ -88,15 +89,15 @@ impl Evidence<'_> {
         match self.entry.redrive {
             Redrive::NoPolicy | Redrive::Works { .. } => None,
             Redrive::TargetMissing => Some((
-                Problem::DeadLetterQueueMissing,
+                Symptom::DeadLetterQueueMissing(Nothing {}),
                 since.max(self.entry.queue.modified_at),
             )),
             Redrive::Circular => Some((
-                Problem::DeadLetterLoop,
+                Symptom::DeadLetterLoop(Nothing {}),
                 since.max(self.entry.queue.modified_at),
             )),
             Redrive::Denied { target_modified_at } => Some((
-                Problem::DeadLetterQueueDenied,
+                Symptom::DeadLetterQueueDenied(Nothing {}),
                 since.max(target_modified_at),
             )),
         }
@@ -107,7 +108,7 @@ impl Evidence<'_> {
         let is_current = |job: &&JobReport| !self.is_paused() || !job.idle_reason.is_empty();
         let job = self.failing_mapping.filter(is_current)?;
         Some((
-            Problem::FailingFunction(Box::new(job.clone())),
+            Symptom::FailingFunction(job.clone()),
             Timestamp(job.failing_since_ms),
         ))
     }
@@ -115,29 +116,30 @@ impl Evidence<'_> {
     fn blocked_group(&self) -> Found {
         let message = self.worst(|it| {
             let is_retried = it.receive_count >= SUSPECT_RECEIVES && self.is_retried_indefinitely();
-            let is_overdue = self.is_overdue(it.first_received_at)
-                && (it.in_flight_since.is_some() || self.is_polled() || self.may_be_waiting(it));
-            let is_held_back = self.is_paused() && it.in_flight_since.is_none();
+            let is_overdue = self.is_overdue(it.first_received_at_ms)
+                && (it.in_flight_since_ms.is_some() || self.is_polled() || self.may_be_waiting(it));
+            let is_held_back = self.is_paused() && it.in_flight_since_ms.is_none();
             it.blocked_messages > 0 && (is_retried || is_overdue) && !is_held_back
         })?;
-        let since = message.delivery.first_received_at;
-        Some((Problem::BlockedGroup(message), since))
+        let since = Timestamp(message.first_received_at_ms);
+        Some((Symptom::BlockedGroup(message), since))
     }
 
     fn poison_message(&self) -> Found {
         let message =
             self.worst(|it| it.receive_count >= POISON_RECEIVES && self.is_retried_indefinitely())?;
-        let since = message.delivery.first_received_at;
-        Some((Problem::PoisonMessage(message), since))
+        let since = Timestamp(message.first_received_at_ms);
+        Some((Symptom::PoisonMessage(message), since))
     }
 
     fn hung_consumer(&self) -> Found {
         if self.messages.in_flight == 0 || is_within(&self.traffic.deleted, self.processing_time) {
             return None;
         }
-        let message = self.worst(|it| it.in_flight_since.is_some_and(|at| self.is_overdue(at)))?;
-        let since = message.delivery.in_flight_since?;
-        Some((Problem::HungConsumer(message), since))
+        let message =
+            self.worst(|it| it.in_flight_since_ms.is_some_and(|at| self.is_overdue(at)))?;
+        let since = Timestamp(message.in_flight_since_ms?);
+        Some((Symptom::HungConsumer(message), since))
     }
 
     fn expiring(&self) -> Found {
@@ -155,14 +157,19 @@ impl Evidence<'_> {
             time_left.map(|left| self.ago(warning - left)),
         ];
         let since = starts.into_iter().flatten().min()?;
-        let expired = self.expired.map(Box::new);
-        Some((Problem::Expiring { expired, time_left }, since))
+        let expiring = Expiring {
+            expired: self
+                .expired
+                .map(|it| encode_expiry(self.entry.queue.id, it)),
+            time_left_ms: time_left.map(|time| time.as_millis() as u64),
+        };
+        Some((Symptom::Expiring(expiring), since))
     }
 
     fn stalled_move(&self) -> Found {
-        let stall = Box::new(self.stalled_move?.clone());
+        let stall = self.stalled_move?.clone();
         let since = Timestamp(stall.since_ms);
-        Some((Problem::StalledMove(stall), since))
+        Some((Symptom::StalledMove(stall), since))
     }
 
     fn waiting(&self) -> Found {
@@ -170,7 +177,7 @@ impl Evidence<'_> {
         if self.messages.visible == 0 || self.entry.is_dead_letter_queue || self.is_paused() {
             return None;
         }
-        let mut stuck = self.unfinished.iter().map(|it| &it.delivery);
+        let mut stuck = self.unfinished.iter();
         if stuck.any(|it| it.blocked_messages > 0 && self.may_be_waiting(it)) {
             return None;
         }
@@ -180,19 +187,19 @@ impl Evidence<'_> {
         let is_draining = self.has_old_retry()
             && self.messages.visible <= unfinished.max(self.traffic.received.messages_last_minute);
         if self.is_at_limit() {
-            return (!is_draining).then(|| (Problem::Limited, self.ago(age)));
+            return (!is_draining).then(|| (Symptom::Limited(Nothing {}), self.ago(age)));
         }
         // A consumer may stop polling for a long time while it processes a message. So if any
         // message is in flight, assume that the queue has a consumer.
         if self.is_polled() || self.messages.in_flight > 0 {
-            return (!is_draining).then(|| (Problem::Backlog, self.ago(age)));
+            return (!is_draining).then(|| (Symptom::Backlog(Nothing {}), self.ago(age)));
         }
         if let Some(function) = &self.entry.paused_mapping {
-            return Some((Problem::MappingPaused(function.clone()), self.ago(age)));
+            return Some((Symptom::MappingPaused(function.clone()), self.ago(age)));
         }
         let last_poll = self.traffic.received.last.as_ref();
         Some((
-            Problem::NoConsumer,
+            Symptom::NoConsumer(Nothing {}),
             self.ago(last_poll.map_or(age, |last| last.ago.min(age))),
         ))
     }
@@ -202,12 +209,15 @@ impl Evidence<'_> {
             // A dead letter keeps its original send time, so it arrived later than its age suggests.
             let sent_at = self.ago(self.messages.oldest_age.unwrap_or_default());
             let has_messages = self.messages.visible > 0;
-            return has_messages.then(|| (Problem::HoldsDeadLetters, sent_at.max(self.previous)));
+            return has_messages.then(|| {
+                (
+                    Symptom::HoldsDeadLetters(Nothing {}),
+                    sent_at.max(self.previous),
+                )
+            });
         }
         (self.traffic.dead_letters_last_hour > 0).then_some((
-            Problem::DeadLetters {
-                held: self.dead_letters,
-            },
+            Symptom::DeadLetters(self.dead_letters),
             self.since_previous(),
         ))
     }
@@ -222,21 +232,17 @@ impl Evidence<'_> {
 
     /// Returns `true` if a message that was first received long ago is still in the queue.
     fn has_old_retry(&self) -> bool {
-        let mut unfinished = self.unfinished.iter().map(|it| &it.delivery);
-        unfinished.any(|it| it.receive_count > 1 && it.first_received_at <= self.ago(WAIT_MAX / 2))
+        let mut unfinished = self.unfinished.iter();
+        unfinished
+            .any(|it| it.receive_count > 1 && it.first_received_at_ms <= self.ago(WAIT_MAX / 2).0)
     }
 
     /// Returns the matching message that has been received most often, or else for the longest time.
-    fn worst(&self, matches: impl Fn(&UnfinishedMessage) -> bool) -> Option<Box<StuckMessage>> {
-        let found = self.unfinished.iter().filter(|it| matches(&it.delivery));
-        let worst = found.min_by_key(|StuckMessage { delivery, .. }| {
-            (
-                Reverse(delivery.receive_count),
-                delivery.first_received_at,
-                delivery.seq,
-            )
-        });
-        worst.cloned().map(Box::new)
+    fn worst(&self, matches: impl Fn(&UnfinishedMessage) -> bool) -> Option<UnfinishedMessage> {
+        let found = self.unfinished.iter().filter(|it| matches(it));
+        let rank =
+            |it: &&UnfinishedMessage| (Reverse(it.receive_count), it.first_received_at_ms, it.seq);
+        found.min_by_key(rank).cloned()
     }
 
     /// Returns `true` if nothing removes a message that keeps failing. Dead-letter queues are
@@ -245,8 +251,8 @@ impl Evidence<'_> {
         !matches!(self.entry.redrive, Redrive::Works { .. }) && !self.entry.is_dead_letter_queue
     }
 
-    fn is_overdue(&self, received_at: Timestamp) -> bool {
-        Duration::from_millis(self.now.ms_since(received_at)) >= self.processing_time
+    fn is_overdue(&self, received_at_ms: u64) -> bool {
+        Duration::from_millis(self.now.ms_since(Timestamp(received_at_ms))) >= self.processing_time
     }
 
     fn is_polled(&self) -> bool {

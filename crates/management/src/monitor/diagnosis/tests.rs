@@ -32,7 +32,7 @@ struct Queue {
     entry: Entry,
     messages: QueueMessages,
     traffic: QueueTraffic,
-    unfinished: Vec<StuckMessage>,
+    unfinished: Vec<UnfinishedMessage>,
     processing_time: Duration,
     expired: Option<Expiry>,
     uptime_seconds: u64,
@@ -79,12 +79,12 @@ impl Queue {
     ) -> Queue {
         let delivery = UnfinishedMessage {
             receive_count,
-            first_received_at: seconds_ago(first),
-            in_flight_since: Some(seconds_ago(last)),
+            first_received_at_ms: seconds_ago(first).0,
+            in_flight_since_ms: Some(seconds_ago(last).0),
             blocked_messages,
             ..UnfinishedMessage::default()
         };
-        self.unfinished.push(StuckMessage { id: None, delivery });
+        self.unfinished.push(delivery);
         self
     }
 
@@ -118,8 +118,8 @@ impl Queue {
             first: seconds_ago(self.uptime_seconds),
             now: NOW,
         });
-        let describe = |it: Diagnosis| {
-            let name = format!("{:?}", it.problem);
+        let describe = |it: ObservedSymptom| {
+            let name = format!("{:?}", it.symptom);
             let name = name.split(['(', ' ']).next().unwrap();
             format!("{name} {}", NOW.ms_since(it.since) / 1_000)
         };
@@ -250,7 +250,7 @@ fn a_group_that_waits_for_a_retry_is_not_blamed_on_the_consumers() {
     let mut queue = queue.with(Control::RetryDelay, "min=10m max=10m");
     (
         queue.messages.delayed,
-        queue.unfinished[0].delivery.in_flight_since,
+        queue.unfinished[0].in_flight_since_ms,
     ) = (1, None);
     assert_eq!(queue.problems(), ["BlockedGroup 70"]);
     assert_eq!(queue.receiving(0).problems(), ["BlockedGroup 70"]);

@@ -1,4 +1,8 @@
 //! Chooses the order in which a poll tries the partitions of a queue.
+//!
+//! A partition's *wait* is the lower of two bounds: the time since it last had nothing to deliver, and
+//! the age of the last new message that was received there. The age of its oldest message would not
+//! do, because a single delayed or stuck message would attract every poll.
 
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -135,6 +139,7 @@ impl Gateway {
                         availability = Availability::Messages;
                     }
                     (Availability::Nothing, Distance::Remote) => {
+                        // A poll that finds messages elsewhere would never notice a wrong index.
                         let shard = self.shard_of(queue, *partition);
                         let is_doubtful =
                             shard.is_ok_and(|it| it.mirror_may_undercount(*partition));

@@ -1,4 +1,4 @@
-//! Gives the partitions of a queue turns to be polled first, so that none of them starves. See ADR 7.
+//! Gives the partitions of a queue turns to be polled first, so that none of them starves.
 //!
 //! The polls of a queue on one node are divided into *blocks* of [`BLOCK_POLLS`]. The blocks belong
 //! to the partitions in rotation, and one block for each partition makes a *round*. One poll in each

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use squorum_proto::gateway::{Backlog, QueueExpiry, ReplicaReport, UnfinishedMessage};
 use squorum_queue::{inspect, read_message};
 use squorum_store::{StateStore, Store, StoreError};
-use squorum_types::{MessageId, PartitionId, QueueId, Timestamp};
+use squorum_types::{PartitionId, QueueId, Timestamp};
 
 use crate::encryption::id_and_group;
 use crate::replicas::{Expiry, ReadinessTotals};
@@ -34,14 +34,6 @@ impl QueueMessages {
         let age = backlog.oldest_age_ms.map(Duration::from_millis);
         self.oldest_age = self.oldest_age.max(age);
     }
-}
-
-/// A message that is the evidence for a problem.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct StuckMessage {
-    /// The message ID, or `None` if the stored message is corrupt.
-    pub id: Option<MessageId>,
-    pub delivery: squorum_queue::UnfinishedMessage,
 }
 
 pub fn backlog(queue: QueueId, totals: &ReadinessTotals, now: Timestamp) -> Backlog {
@@ -103,8 +95,7 @@ pub(crate) fn unfinished(
         partitions.extend(with_messages.map(|(id, _)| id));
         for partition in partitions {
             let suspects = suspects.get(&partition).map_or(&[][..], Vec::as_slice);
-            let messages = inspect_partition(store, replica, partition, suspects)?;
-            found.extend(messages.iter().map(|it| encode_stuck(queue, it)));
+            found.extend(inspect_partition(store, replica, partition, suspects)?);
         }
     }
     Ok(found)
@@ -115,7 +106,7 @@ fn inspect_partition(
     replica: &Replica,
     partition: PartitionId,
     suspects: &[u64],
-) -> Result<Vec<StuckMessage>, StoreError> {
+) -> Result<Vec<UnfinishedMessage>, StoreError> {
     let (view, shard) = (store.snapshot(), replica.id);
     let found = inspect(&view, shard, partition, suspects)?;
     replica.incidents.clear_suspects(partition, |seq| {
@@ -123,29 +114,20 @@ fn inspect_partition(
     });
     let identified = found.into_iter().map(|delivery| {
         let stored = read_message(&view, shard, partition, delivery.lane, delivery.seq)?;
-        Ok(StuckMessage {
-            id: stored.as_ref().and_then(id_and_group).map(|(id, _)| id),
-            delivery,
+        let id = stored.as_ref().and_then(id_and_group).map(|(id, _)| id);
+        Ok(UnfinishedMessage {
+            queue: partition.queue.0,
+            id: id.map_or_else(Bytes::new, |id| Bytes::copy_from_slice(&id.0)),
+            lane: delivery.lane,
+            seq: delivery.seq,
+            receive_count: delivery.receive_count,
+            first_received_at_ms: delivery.first_received_at.0,
+            in_flight_since_ms: delivery.in_flight_since.map(|at| at.0),
+            group_id: delivery.group_id,
+            blocked_messages: delivery.blocked_messages,
         })
     });
     identified.collect()
-}
-
-pub fn encode_stuck(queue: QueueId, message: &StuckMessage) -> UnfinishedMessage {
-    let StuckMessage { id, delivery } = message;
-    UnfinishedMessage {
-        queue: queue.0,
-        id: id
-            .map(|id| Bytes::copy_from_slice(&id.0))
-            .unwrap_or_default(),
-        lane: delivery.lane,
-        seq: delivery.seq,
-        receive_count: delivery.receive_count,
-        first_received_at_ms: delivery.first_received_at.0,
-        in_flight_since_ms: delivery.in_flight_since.map(|at| at.0),
-        group_id: delivery.group_id.clone(),
-        blocked_messages: delivery.blocked_messages,
-    }
 }
 
 pub fn encode_expiry(queue: QueueId, expiry: Expiry) -> QueueExpiry {

@@ -38,5 +38,5 @@ pub fn serve(responses: &[&str]) -> (AdminClient, JoinHandle<Vec<String>>) {
 
 pub fn http(status: &str, body: &str) -> String {
     let length = body.len();
-    format!("HTTP/1.1 {status}\r\ncontent-length: {length}\r\n\r\n{body}")
+    format!("HTTP/1.1 {status}\r\nconnection: close\r\ncontent-length: {length}\r\n\r\n{body}")
 }

@@ -152,7 +152,7 @@ fn sort(queues: &mut [&QueueOverview], order: Order) {
     let age = |queue: &QueueOverview| Reverse(queue.messages.oldest_age.map(|age| age.as_secs()));
     match order {
         Order::Problem => queues.sort_by_cached_key(|queue| {
-            let worst = queue.problems.first().map(|it| rank_of(&it.problem));
+            let worst = queue.problems.first().map(|it| rank_of(&it.symptom));
             (worst.is_none(), worst, age(queue))
         }),
         Order::Age => queues.sort_by_cached_key(|queue| age(queue)),

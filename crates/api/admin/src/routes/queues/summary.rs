@@ -21,7 +21,7 @@ pub(super) fn to_summary(
         name: queue.name.to_string(),
         account: queue.account.to_string(),
         region: queue.region.to_string(),
-        problem: overview.problems.first().map(|it| kind_of(&it.problem)),
+        problem: overview.problems.first().map(|it| kind_of(&it.symptom)),
         problems: reported(overview)
             .map(|it| explain(overview, it, now))
             .collect(),
