@@ -75,6 +75,15 @@ def test_status_and_health_say_that_all_is_well(own_node, sqs_of_own):
     assert squorum("status", *admin, "--queue", "nowhere").returncode == 2
 
 
+def test_status_lists_the_background_tasks(own_node):
+    tasks = {task["name"]: task for task in own_node.status()["tasks"]}
+    assert {"checkpointer", "mover", "replica-manager"} <= tasks.keys()
+    watchdog = tasks["watchdog"]
+    assert (watchdog["state"], watchdog["errors"], watchdog["last_error"]) == ("running", 0, None)
+    metrics = own_node.admin_get("/metrics")[1].splitlines()
+    assert 'squorum_task_errors_total{task="watchdog"} 0' in metrics
+
+
 def test_a_node_that_waits_for_its_seeds_says_so(make_node):
     own, missing = f"127.0.0.1:{free_port()}", f"127.0.0.1:{free_port()}"
     seeds = ("--cluster-listen", own, "--advertise", own, "--seeds", f"{own},{missing}")

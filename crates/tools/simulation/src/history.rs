@@ -6,8 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use parking_lot::Mutex;
-use squorum_types::MessageId;
+use parking_lot::{Mutex, MutexGuard};
+use squorum_types::{MessageId, QueueAttributes, QueueName, RedrivePolicy, Timestamp};
+
+use crate::client::front_end::{arn_of, queue_name};
+use crate::oracle::Violation;
 
 /// The start and end of a call, in milliseconds of simulated time. If the call had any effect, it
 /// happened between these two times, inclusive.
@@ -19,6 +22,35 @@ pub struct Interval {
 
 /// The index of a queue within a run.
 pub type QueueNumber = usize;
+
+/// The configuration of one queue in a run.
+#[derive(Clone, Debug)]
+pub struct QueuePlan {
+    pub name: QueueName,
+    pub attributes: QueueAttributes,
+    /// The only source queue if this is a dead-letter queue.
+    pub source: Option<QueueNumber>,
+}
+
+impl QueuePlan {
+    pub(crate) fn new(name: &str, attributes: QueueAttributes) -> QueuePlan {
+        QueuePlan {
+            name: queue_name(name),
+            attributes,
+            source: None,
+        }
+    }
+
+    /// Makes `dead` the dead-letter queue of this queue, which has the given number.
+    pub(crate) fn redrive_to(&mut self, number: QueueNumber, dead: &mut QueuePlan, after: u32) {
+        dead.source = Some(number);
+        self.attributes.redrive_policy = Some(RedrivePolicy {
+            text: String::new(),
+            target: arn_of(&dead.name),
+            receives_max: after,
+        });
+    }
+}
 
 /// A unique number that is embedded in a message body to identify the message. Sends with the same
 /// deduplication ID have the same tag.
@@ -51,6 +83,20 @@ pub enum SendOutcome {
     Rejected,
 }
 
+impl SendOutcome {
+    pub fn is_acknowledged(&self) -> bool {
+        matches!(self, SendOutcome::Acknowledged { .. })
+    }
+
+    /// Returns what is known without the acknowledgment.
+    pub fn unconfirmed(self) -> SendOutcome {
+        match self {
+            SendOutcome::Rejected => SendOutcome::Rejected,
+            _ => SendOutcome::Unknown,
+        }
+    }
+}
+
 /// A record of one message being published to a topic.
 ///
 /// The history also has a [`Sent`] record for each subscribed queue. Those records are never marked
@@ -60,6 +106,7 @@ pub enum SendOutcome {
 pub struct Published {
     pub tag: Tag,
     pub queues: Vec<QueueNumber>,
+    pub interval: Interval,
     /// The outcome of the publish. On success, it includes the message ID and sequence number that
     /// the topic assigned.
     pub outcome: SendOutcome,
@@ -78,6 +125,7 @@ pub struct Received {
     pub handle: String,
     pub group: Option<String>,
     pub sequence: Option<u128>,
+    pub sent_at: Timestamp,
     pub call: CallNumber,
     /// The position of the message in the response.
     pub position_in_response: usize,
@@ -89,11 +137,24 @@ impl Received {
     pub fn is_dead_letter(&self) -> bool {
         self.queue != self.origin
     }
+
+    /// Returns the record of a call that used the receipt handle.
+    pub fn changed(&self, change: Change, interval: Interval, outcome: ChangeOutcome) -> Changed {
+        Changed {
+            message: (self.origin, self.tag),
+            handle: self.handle.clone(),
+            change,
+            interval,
+            outcome,
+        }
+    }
 }
 
 /// A call that deleted a message or changed its visibility timeout.
 #[derive(Clone, Debug)]
 pub struct Changed {
+    /// The queue to which the message was sent, and its tag.
+    pub message: (QueueNumber, Tag),
     pub handle: String,
     pub change: Change,
     pub interval: Interval,
@@ -139,6 +200,7 @@ pub struct ReceiveUnknown {
 /// All client operations of one run.
 #[derive(Clone, Debug, Default)]
 pub struct History {
+    pub queues: Vec<QueuePlan>,
     pub sends: Vec<Sent>,
     pub publishes: Vec<Published>,
     pub receives: Vec<Received>,
@@ -150,8 +212,8 @@ pub struct History {
     pub redrive_sources: BTreeMap<QueueNumber, usize>,
     /// The times at which a node started again, having forgotten which receives reached their clients.
     pub restarts_ms: Vec<u64>,
-    /// The invalid responses that clients noticed while the simulation was running.
-    pub faults: Vec<String>,
+    /// The violations that clients noticed while the simulation was running.
+    pub violations: Vec<Violation>,
     /// The requests that failed as unavailable or were interrupted, and the reasons.
     pub failures: Vec<(Interval, String)>,
     /// The periods in which a fault may have made single shards unavailable. They are recorded only
@@ -159,6 +221,7 @@ pub struct History {
     pub outages: Vec<Interval>,
     /// The IDs of the messages that were damaged on some replica. A receive may skip them.
     pub damaged: BTreeSet<String>,
+    pub(crate) last_number: u64,
 }
 
 /// A history that is shared by all clients. Clones refer to the same history.
@@ -166,17 +229,20 @@ pub struct History {
 pub struct Recorder(Arc<Mutex<History>>);
 
 impl Recorder {
-    pub fn record(&self, write: impl FnOnce(&mut History)) {
-        write(&mut self.0.lock());
+    pub fn new(queues: Vec<QueuePlan>) -> Recorder {
+        let redrive = |(number, queue): (QueueNumber, &QueuePlan)| {
+            let policy = queue.attributes.redrive_policy.as_ref()?;
+            Some((number, policy.receives_max as usize))
+        };
+        Recorder(Arc::new(Mutex::new(History {
+            redrive_sources: queues.iter().enumerate().filter_map(redrive).collect(),
+            queues,
+            ..History::default()
+        })))
     }
 
-    pub fn history(&self) -> History {
-        self.0.lock().clone()
-    }
-
-    /// Calls `read` on the history without cloning it.
-    pub fn read<T>(&self, read: impl FnOnce(&History) -> T) -> T {
-        read(&self.0.lock())
+    pub fn lock(&self) -> MutexGuard<'_, History> {
+        self.0.lock()
     }
 }
 
@@ -291,6 +357,12 @@ impl<'a> Message<'a> {
 }
 
 impl History {
+    /// Returns a number that is higher than all earlier ones.
+    pub fn next_number(&mut self) -> u64 {
+        self.last_number += 1;
+        self.last_number
+    }
+
     /// Returns `true` if a node that may have received `message` for a client restarted by `until_ms`.
     /// Nothing can then tell whether the client got it, so the receive counts.
     pub fn may_have_forgotten(&self, message: &Message<'_>, until_ms: u64) -> bool {
@@ -311,17 +383,12 @@ impl History {
             let message = messages.entry((sent.queue, sent.tag)).or_default();
             message.sends.push(sent);
         }
-        let mut owners = BTreeMap::new();
         for received in &self.receives {
             let key = (received.origin, received.tag);
             messages.entry(key).or_default().receives.push(received);
-            owners.insert(received.handle.as_str(), key);
         }
         for changed in &self.changes {
-            if let Some(message) = owners
-                .get(changed.handle.as_str())
-                .and_then(|key| messages.get_mut(key))
-            {
+            if let Some(message) = messages.get_mut(&changed.message) {
                 let changes = message.changes.entry(&changed.handle).or_default();
                 changes.push(changed);
             }

@@ -26,7 +26,7 @@
 //! - `damage`: damaged bodies, logs and tables ([`queues::damage`])
 //! - `distance`: the round trips that a request takes ([`queues::distance`])
 //! - `controls`: the limits, pauses and retry delays of a queue ([`queues::controls`])
-//! - `schedules`: every run of a schedule is enqueued exactly once ([`backups::schedules`])
+//! - `schedules`: every run of a schedule is enqueued exactly once ([`schedules`])
 //! - `conversion`: a cluster of an earlier release gets its level and its factor ([`queues::conversion`])
 //!
 //! `scripts/simulate` runs a campaign for each layer and prints statistics.
@@ -46,16 +46,20 @@
 
 pub mod assertions;
 pub mod backups;
+mod client;
 mod endpoint;
 pub mod environment;
 pub mod history;
 pub mod ledger;
 pub mod machine;
+mod members;
+mod node;
 pub mod oracle;
 pub mod queues;
 mod replicas;
 mod report;
 mod runner;
+pub mod schedules;
 pub mod threads;
 mod trace;
 pub mod world;

@@ -13,7 +13,7 @@ use rand::rngs::StdRng;
 use squorum_simulation::oracle::Rule;
 use squorum_simulation::queues::{controls, conversion, damage, distance, partial, scale};
 use squorum_simulation::world::MACHINES_MAX;
-use squorum_simulation::{Trace, assertions, backups, ledger, queues, threads};
+use squorum_simulation::{Trace, assertions, backups, ledger, queues, schedules, threads};
 use tracing_subscriber::EnvFilter;
 
 use self::campaign::{Campaign, Seeds, idle_traffic, regressions};
@@ -172,7 +172,7 @@ fn run(seed: u64, arguments: &Arguments) -> anyhow::Result<()> {
         Layer::Damage => damage::run(seed, trace),
         Layer::Distance => distance::run(seed, trace),
         Layer::Controls => controls::run(seed, trace),
-        Layer::Schedules => backups::schedules::run(seed, trace),
+        Layer::Schedules => schedules::run(seed, trace),
         Layer::Conversion => conversion::run(seed, trace),
         Layer::Idle => scale::idle::run(seed, arguments.nodes.unwrap_or(MACHINES_MAX), trace),
     };

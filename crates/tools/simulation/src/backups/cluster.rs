@@ -1,47 +1,57 @@
-//! Runs one of the two clusters, together with its clients and its faults.
+//! Runs the source and the target cluster, together with their clients and their faults.
 
-use std::cell::{Cell, OnceCell, RefCell};
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::time::Duration;
 
-use futures::future::LocalBoxFuture;
-use squorum_consensus::ApplyOn;
 use squorum_management::ManagedNode;
 use squorum_node::NodeOptions;
 use squorum_types::{GroupId, NodeId, Random};
 
-use super::client::Client;
-use super::history::{History, Side};
-use super::plan::{ClusterPlan, Plan, SHARDS};
-use crate::Trace;
-use crate::endpoint::Endpoint;
+use super::Client;
+use super::plan::{ClusterPlan, Plan, SHARDS, Side};
+use super::record::Record;
+use crate::client::{ClusterHandle, body};
 use crate::environment::SimClock;
+use crate::history::{QueuePlan, Recorder};
 use crate::machine::Machine;
+use crate::node::{self, start_process};
 use crate::oracle::{Rule, Violation};
-use crate::queues::members;
-use crate::queues::node::start_process;
 use crate::replicas::Replicas;
-use crate::world::{self, Fault, Planned, SimDialer, World, address_of};
+use crate::world::{self, Fault, Planned, SimDialer, World, node_names};
+use crate::{Report, Trace, members};
 
 /// Maximum time for the cluster to bootstrap and create its queues.
 const BOOTSTRAP_MS_MAX: u64 = 20_000;
-
-/// A request that runs in a node's process.
-pub(super) type Call = Box<dyn FnOnce(Arc<ManagedNode>) -> LocalBoxFuture<'static, ()>>;
+/// The timeout for a response, which is the same as that of the command line.
+const TIMEOUT: Duration = Duration::from_secs(30);
+/// The time at which the history continues in the target. It follows every event in the source,
+/// but precedes the end of a visibility timeout of an hour.
+const TARGET_START_MS: u64 = 1_000_000;
 
 /// Starts additional tasks in the process of a node that has just started.
-pub(super) type StartHook = Box<dyn Fn(&ManagedNode)>;
+pub(crate) type StartHook = Box<dyn Fn(&ManagedNode)>;
+
+/// The results of the clusters that have run so far.
+pub(crate) struct Clusters {
+    pub(crate) recorder: Recorder,
+    pub(super) record: Rc<RefCell<Record>>,
+    pub(crate) simulated_ms: u64,
+    trace: Trace,
+    violations: Vec<Violation>,
+    stats: BTreeMap<&'static str, u64>,
+}
 
 /// The state that a cluster's nodes, its clients and the simulation driver share.
-pub(super) struct Cluster {
-    pub(super) side: Side,
-    pub(super) plan: Rc<Plan>,
-    pub(super) history: Rc<RefCell<History>>,
-    pub(super) trace: Trace,
-    pub(super) endpoints: Vec<Endpoint<Call>>,
-    pub(super) on_start: OnceCell<StartHook>,
-    pub(super) clocks: RefCell<Vec<SimClock>>,
+pub(crate) struct Cluster {
+    pub(crate) side: Side,
+    pub(super) plan: Plan,
+    pub(crate) record: Rc<RefCell<Record>>,
+    handle: ClusterHandle,
+    on_start: Option<StartHook>,
+    pub(crate) clocks: RefCell<Vec<SimClock>>,
     /// The machine on which each node has run.
     pub(super) machine_numbers: RefCell<BTreeMap<NodeId, usize>>,
     /// The leaders that the latest backup found.
@@ -49,33 +59,80 @@ pub(super) struct Cluster {
     /// The faults that clients have asked for, in order to hit a particular step.
     pub(super) requested_faults: RefCell<Vec<Fault>>,
     /// Set by the clients once the queues exist. The faults begin at that time.
-    pub(super) is_ready: Cell<bool>,
-    pub(super) is_healed: Cell<bool>,
+    pub(crate) is_ready: Cell<bool>,
+    pub(crate) is_healed: Cell<bool>,
     /// Whether the operator has added the source's master key to the key files.
     pub(super) is_old_key_added: Cell<bool>,
 }
 
-pub(super) struct Run {
-    pub(super) violation: Option<Violation>,
-    pub(super) simulated_ms: u64,
-    pub(super) stats: Vec<(&'static str, u64)>,
-}
+impl Clusters {
+    pub(crate) fn new(queues: Vec<QueuePlan>, trace: Trace) -> Clusters {
+        Clusters {
+            recorder: Recorder::new(queues),
+            record: Rc::new(RefCell::new(Record::new())),
+            simulated_ms: 0,
+            trace,
+            violations: Vec::new(),
+            stats: BTreeMap::new(),
+        }
+    }
 
-impl Cluster {
-    pub(super) fn new(
-        side: Side,
-        plan: &Rc<Plan>,
-        history: &Rc<RefCell<History>>,
-        trace: &Trace,
-    ) -> Rc<Cluster> {
-        let names = plan.of(side).names.iter();
-        Rc::new(Cluster {
+    /// Runs the source, or the target if the source has run, until `clients` has finished and the
+    /// replicas have converged.
+    pub(crate) fn run(
+        &mut self,
+        plan: &Plan,
+        on_start: Option<StartHook>,
+        random: &mut Random,
+        clients: impl AsyncFnOnce(Client) + 'static,
+    ) {
+        let cluster = Rc::new(self.next_cluster(plan, on_start));
+        let (plan, shared) = (cluster.own_plan(), Rc::clone(&cluster));
+        let software = move |machine| Rc::clone(&shared).run_node(machine);
+        let client = Client::new(
+            Rc::clone(&cluster),
+            cluster.handle.clone(),
+            random.next_u64(),
+        );
+        let clients = async move {
+            Box::pin(clients(client)).await;
+            Ok(())
+        };
+        let names = node_names(plan.nodes);
+        let mut world = World::new(names, random, self.trace.clone(), software, clients);
+        for machine in world.machines() {
+            machine.clock.start_later(plan.later_ms);
+            cluster.clocks.borrow_mut().push(machine.clock.clone());
+        }
+        let mut replicas = Replicas::new((0..=u32::from(SHARDS)).map(GroupId));
+        self.violations
+            .extend(cluster.drive(&mut world, &mut replicas, random).err());
+        replicas.absorb_into(&self.trace, world.machines());
+        self.simulated_ms += world.now_ms();
+        let stats = world.stats().chain(replicas.stats());
+        for (name, count) in stats.chain([("lost disks", world.lost_disks())]) {
+            *self.stats.entry(name).or_default() += count;
+        }
+    }
+
+    fn next_cluster(&self, plan: &Plan, on_start: Option<StartHook>) -> Cluster {
+        let (side, start_ms) = match self.simulated_ms {
+            0 => (Side::Source, 0),
+            _ => (Side::Target, TARGET_START_MS),
+        };
+        let nodes = plan.of(side).nodes;
+        Cluster {
             side,
-            plan: Rc::clone(plan),
-            history: Rc::clone(history),
-            trace: trace.clone(),
-            endpoints: names.map(|_| Endpoint::default()).collect(),
-            on_start: OnceCell::new(),
+            plan: plan.clone(),
+            record: Rc::clone(&self.record),
+            handle: ClusterHandle {
+                start_ms,
+                timeout: TIMEOUT,
+                // A restore writes a whole table as one log entry.
+                body: body::short,
+                ..ClusterHandle::new(nodes, nodes, self.recorder.clone(), self.trace.clone())
+            },
+            on_start,
             clocks: RefCell::default(),
             machine_numbers: RefCell::default(),
             shard_leaders: RefCell::default(),
@@ -83,40 +140,29 @@ impl Cluster {
             is_ready: Cell::default(),
             is_healed: Cell::default(),
             is_old_key_added: Cell::default(),
-        })
+        }
     }
 
-    pub(super) fn own_plan(&self) -> &ClusterPlan {
+    pub(crate) fn is_clean(&self) -> bool {
+        self.violations.is_empty() && self.recorder.lock().violations.is_empty()
+    }
+
+    /// Adds the violations and the statistics of the clusters to those of the layer.
+    pub(crate) fn report(
+        &self,
+        seed: u64,
+        violations: Vec<Violation>,
+        mut stats: Vec<(&'static str, u64)>,
+    ) -> Report {
+        stats.extend(self.stats.clone());
+        let violations = [self.violations.clone(), violations].concat();
+        Report::new(seed, &self.trace, self.simulated_ms, violations, stats)
+    }
+}
+
+impl Cluster {
+    pub(crate) fn own_plan(&self) -> &ClusterPlan {
         self.plan.of(self.side)
-    }
-
-    /// Runs the cluster until `clients` has finished and the replicas have converged.
-    pub(super) fn run(
-        self: Rc<Self>,
-        random: &mut Random,
-        clients: impl AsyncFnOnce(Client) + 'static,
-    ) -> Run {
-        let (plan, cluster) = (self.own_plan(), Rc::clone(&self));
-        let software = move |machine| Rc::clone(&cluster).run_node(machine);
-        let client = Client::new(Rc::clone(&self), random.next_u64());
-        let clients = async move {
-            Box::pin(clients(client)).await;
-            Ok(())
-        };
-        let mut world = World::new(plan.names, random, self.trace.clone(), software, clients);
-        for machine in world.machines() {
-            machine.clock.start_later(plan.later_ms);
-            self.clocks.borrow_mut().push(machine.clock.clone());
-        }
-        let mut replicas = Replicas::new((0..=u32::from(SHARDS)).map(GroupId));
-        let violation = self.drive(&mut world, &mut replicas, random).err();
-        replicas.absorb_into(&self.trace, world.machines());
-        let stats = world.stats().chain(replicas.stats());
-        Run {
-            violation,
-            simulated_ms: world.now_ms(),
-            stats: stats.chain([("lost disks", world.lost_disks())]).collect(),
-        }
     }
 
     async fn run_node(self: Rc<Self>, machine: Machine) -> turmoil::Result {
@@ -126,14 +172,8 @@ impl Cluster {
             .insert(machine.node_id(), machine.number());
         let process = machine.boot_with_segments(plan.segment_bytes)?;
         let mut options = NodeOptions {
-            seeds: plan.names.iter().copied().map(address_of).collect(),
-            advertise: address_of(machine.name),
-            replaces: machine.replaces(),
-            incarnation: Some(machine.next_incarnation()),
-            shard_count: SHARDS,
-            apply_on: ApplyOn::Caller,
             checkpoint: plan.checkpoint,
-            ..NodeOptions::new(machine.node_id(), machine.scratch())
+            ..node::options(&machine, plan.nodes, SHARDS)
         };
         let (encryption, entropy) = (self.plan.encryption, Arc::clone(&process.entropy));
         encryption.configure(
@@ -143,14 +183,10 @@ impl Cluster {
             entropy,
         );
         let node = start_process(&machine, process, options, SimDialer::default()).await?;
-        if let Some(on_start) = self.on_start.get() {
+        if let Some(on_start) = &self.on_start {
             on_start(&node);
         }
-        let mut calls = self.endpoints[machine.number()].open();
-        while let Some(call) = calls.recv().await {
-            tokio::task::spawn_local(call(node.clone()));
-        }
-        Ok(())
+        self.handle.serve(node, machine.number()).await
     }
 
     fn drive(
@@ -178,7 +214,7 @@ impl Cluster {
             step(world, BOOTSTRAP_MS_MAX, "bootstrapped")?;
         }
         let (begin_ms, end_ms) = (world.now_ms(), world.now_ms() + plan.fault_phase_ms);
-        let faults = world::plan(random, plan.names.len().max(2), begin_ms, end_ms);
+        let faults = world::plan(random, plan.nodes.max(2), begin_ms, end_ms);
         let adapt = |Planned { at_ms, fault }| {
             Some(Planned {
                 at_ms,
@@ -194,7 +230,7 @@ impl Cluster {
                     && members::all_store_everything(world.machines())
             };
             if disk_loss_ms.take_if(is_due).is_some() {
-                let node = random.below(plan.names.len() as u64) as usize;
+                let node = random.below(plan.nodes as u64) as usize;
                 world.lose_disk(node, random.below(1_000));
             }
         }
@@ -207,7 +243,7 @@ impl Cluster {
     /// Adapts a fault to the size of the cluster. A single node has no links, and no other clock
     /// that could outvote its own.
     pub(super) fn adapt(&self, mut fault: Fault) -> Option<Fault> {
-        if self.endpoints.len() == 1 {
+        if self.own_plan().nodes == 1 {
             match &mut fault {
                 Fault::Link { .. } | Fault::Isolate { .. } | Fault::ClockStep { .. } => {
                     return None;

@@ -12,7 +12,7 @@ use squorum_types::Entropy;
 use squorum_types::service::KeyDenial;
 use tokio::time::sleep;
 
-use super::history::Side;
+use super::plan::Side;
 use crate::environment::SimEntropy;
 
 pub(super) const KMS_KEY: &str = "simulated";

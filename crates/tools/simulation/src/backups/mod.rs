@@ -10,54 +10,58 @@
 //! The two clusters run one after the other, each in its own [`World`](crate::world::World). They
 //! have different IDs and different numbers of nodes.
 
-mod body;
-mod client;
-mod cluster;
-mod history;
+pub(crate) mod cluster;
 mod keys;
-mod oracle;
-mod plan;
-mod queues;
-pub mod schedules;
+mod operator;
+pub(crate) mod plan;
+pub(crate) mod queues;
+mod record;
+mod workload;
 
-use std::cell::RefCell;
 use std::rc::Rc;
 
 use squorum_types::Random;
 
-use self::cluster::{Cluster, Run};
-use self::history::{History, Side};
+use self::cluster::{Cluster, Clusters};
 use self::plan::Plan;
+use self::queues::FAILING;
+use crate::history::History;
+use crate::oracle::restored::Restore;
+use crate::oracle::{OracleOptions, Violation};
 use crate::{Report, Trace};
+
+pub(crate) type Client = crate::client::Client<Rc<Cluster>>;
 
 /// Runs the simulation for one seed.
 pub fn run(seed: u64, trace: Trace) -> Report {
     let mut random = Random::new(seed);
-    let plan = Rc::new(Plan::new(&mut random));
-    let history = Rc::new(RefCell::new(History::new(&plan)));
-    let cluster = |side| Cluster::new(side, &plan, &history, &trace);
-    let mut runs = vec![cluster(Side::Source).run(&mut random, client::source::run)];
-    let is_clean = |runs: &[Run]| runs.iter().all(|run| run.violation.is_none());
-    if is_clean(&runs) {
-        history.borrow_mut().choose_backup(&mut random);
-        runs.push(cluster(Side::Target).run(&mut random, client::target::run));
+    let plan = Plan::new(&mut random);
+    let mut clusters = Clusters::new(queues::of_source(&plan), trace);
+    clusters.run(&plan, None, &mut random, workload::source::run);
+    if clusters.is_clean() {
+        clusters.record.borrow_mut().choose_backup(&mut random);
+        clusters.run(&plan, None, &mut random, workload::target::run);
     }
-
-    let history = history.borrow();
-    let mut violations = Vec::from_iter(runs.iter().filter_map(|run| run.violation.clone()));
-    violations.extend(oracle::check(&history));
-    let mut stats = history.stats();
-    add_stats(&mut stats, &runs);
-    stats.extend(plan.stats());
-    let simulated_ms = runs.iter().map(|run| run.simulated_ms).sum();
-    Report::new(seed, &trace, simulated_ms, violations, stats)
+    let (history, record) = (clusters.recorder.lock(), clusters.record.borrow());
+    let violations = match &record.restore {
+        Some(restore) => check(restore, &history, record.is_drained),
+        None => history.violations.clone(),
+    };
+    let mut stats = vec![
+        ("sends", history.sends.len() as u64),
+        ("receives", history.receives.len() as u64),
+    ];
+    stats.extend(record.stats().into_iter().chain(plan.stats()));
+    clusters.report(seed, violations, stats)
 }
 
-fn add_stats(stats: &mut Vec<(&'static str, u64)>, runs: &[Run]) {
-    for (name, count) in runs.iter().flat_map(|run| &run.stats) {
-        match stats.iter_mut().find(|(known, _)| known == name) {
-            Some((_, total)) => *total += count,
-            None => stats.push((name, *count)),
-        }
-    }
+fn check(restore: &Restore, history: &History, is_drained: bool) -> Vec<Violation> {
+    let options = OracleOptions {
+        is_drained,
+        redriven_queue: Some(FAILING),
+        // A receive around the time of the backup counts, although it is not part of the history.
+        counts_unconfirmed_receives: true,
+        ..OracleOptions::WITH_CLOCK_STEPS
+    };
+    restore.check(history, &options)
 }

@@ -5,12 +5,10 @@ use std::time::Duration;
 use squorum_node::CheckpointOptions;
 use squorum_types::Random;
 
-use super::history::Side;
 use super::keys::Encryption;
 
 /// Number of shards in both clusters.
 pub(super) const SHARDS: u16 = 3;
-pub(super) const NAMES: [&str; 5] = ["node1", "node2", "node3", "node4", "node5"];
 /// The numbers of nodes in the source and in the target. Large clusters are slow to simulate.
 const SIZES: [(usize, usize); 8] = [
     (3, 1),
@@ -25,23 +23,29 @@ const SIZES: [(usize, usize); 8] = [
 const SOURCE_SEGMENT_BYTES: u64 = 128 << 10;
 /// One of the target's log entries can hold several copies of a chunk.
 const TARGET_SEGMENT_BYTES: u64 = 512 << 10;
-pub(super) const DAY_MS: u64 = 86_400_000;
+pub(crate) const DAY_MS: u64 = 86_400_000;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Side {
+    Source,
+    Target,
+}
 
 #[derive(Clone, Debug)]
-pub(super) struct Plan {
-    pub(super) source: ClusterPlan,
-    pub(super) target: ClusterPlan,
+pub(crate) struct Plan {
+    pub(crate) source: ClusterPlan,
+    pub(crate) target: ClusterPlan,
     pub(super) encryption: Encryption,
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct ClusterPlan {
-    pub(super) names: &'static [&'static str],
+pub(crate) struct ClusterPlan {
+    pub(crate) nodes: usize,
     /// The offset that is added to the wall clocks at the start.
-    pub(super) later_ms: u64,
-    pub(super) fault_phase_ms: u64,
+    pub(crate) later_ms: u64,
+    pub(crate) fault_phase_ms: u64,
     /// Maximum time for the clients to finish and the replicas to converge once the faults are healed.
-    pub(super) healed_ms_max: u64,
+    pub(crate) healed_ms_max: u64,
     /// The time within the fault phase after which a node loses its disk.
     pub(super) disk_loss_ms: Option<u64>,
     pub(super) segment_bytes: u64,
@@ -49,7 +53,7 @@ pub(super) struct ClusterPlan {
 }
 
 impl Plan {
-    pub(super) fn new(random: &mut Random) -> Plan {
+    pub(crate) fn new(random: &mut Random) -> Plan {
         let (source, target) = SIZES[random.below(SIZES.len() as u64) as usize];
         // The gap is longer than the default retention period of four days.
         let gap_ms = 5 * DAY_MS + random.below(20 * DAY_MS);
@@ -68,7 +72,7 @@ impl Plan {
     }
 
     pub(super) fn stats(&self) -> [(&'static str, u64); 5] {
-        let nodes = self.target.names.len();
+        let nodes = self.target.nodes;
         [
             ("targets of one node", nodes == 1),
             ("targets of three nodes", nodes == 3),
@@ -85,7 +89,7 @@ impl ClusterPlan {
         let fault_phase_ms = 2_500 + random.below(3_000);
         let loses_disk = nodes > 1 && random.once_in(5);
         ClusterPlan {
-            names: &NAMES[..nodes],
+            nodes,
             later_ms,
             fault_phase_ms,
             healed_ms_max: 60_000,

@@ -1,11 +1,10 @@
 //! The queues of the source cluster. Each has a fixed number and its own purpose.
 
-use squorum_types::{QueueAttributes, QueueName, RedrivePolicy};
+use squorum_types::QueueAttributes;
 
 use super::keys::{Encryption, KMS_KEY};
 use super::plan::Plan;
-use crate::history::QueueNumber;
-use crate::queues::plan::arn_of;
+use crate::history::{QueueNumber, QueuePlan};
 
 /// A client passes the jobs in this queue on to [`PASSED`], which has no consumer in the source.
 pub(super) const JOBS: QueueNumber = 0;
@@ -26,25 +25,17 @@ pub(super) const EXPIRING: QueueNumber = 10;
 /// The queues from this number on are created just before a backup.
 pub(super) const FIRST_LATE: QueueNumber = 11;
 
-#[derive(Clone, Debug)]
-pub(super) struct Queue {
-    pub(super) name: QueueName,
-    pub(super) attributes: QueueAttributes,
+/// Returns a queue with a short visibility timeout, whose type follows from its name.
+pub(crate) fn queue(name: &str) -> QueuePlan {
+    let mut attributes = match name.ends_with(".fifo") {
+        true => QueueAttributes::fifo(),
+        false => QueueAttributes::standard(),
+    };
+    attributes.visibility_timeout_seconds = 1;
+    QueuePlan::new(name, attributes)
 }
 
-impl Queue {
-    pub(super) fn new(name: &str) -> Queue {
-        let mut attributes = match name.ends_with(".fifo") {
-            true => QueueAttributes::fifo(),
-            false => QueueAttributes::standard(),
-        };
-        attributes.visibility_timeout_seconds = 1;
-        let name = QueueName::parse(name).expect("the queue name should be valid");
-        Queue { name, attributes }
-    }
-}
-
-pub(super) fn of_source(plan: &Plan) -> Vec<Queue> {
+pub(super) fn of_source(plan: &Plan) -> Vec<QueuePlan> {
     let names: [&str; FIRST_LATE] = [
         "jobs",
         "passed",
@@ -58,13 +49,10 @@ pub(super) fn of_source(plan: &Plan) -> Vec<Queue> {
         "held.fifo",
         "expiring",
     ];
-    let mut queues = Vec::from(names.map(Queue::new));
+    let mut queues = Vec::from(names.map(queue));
     for (source, dead) in [(FAILING, DEAD), (FAILING_FIFO, DEAD_FIFO)] {
-        queues[source].attributes.redrive_policy = Some(RedrivePolicy {
-            text: String::new(),
-            target: arn_of(&queues[dead].name),
-            receives_max: 1,
-        });
+        let (before, rest) = queues.split_at_mut(source);
+        rest[0].redrive_to(source, &mut before[dead], 1);
     }
     queues[DELAYED_FIFO].attributes.delay_seconds = 2;
     queues[EXPIRING].attributes.message_retention_seconds = 3;
@@ -74,13 +62,4 @@ pub(super) fn of_source(plan: &Plan) -> Vec<Queue> {
         attributes.sqs_managed_sse_enabled = false;
     }
     queues
-}
-
-/// Returns the queue from which the messages in `queue` come.
-pub(super) fn origin(queue: QueueNumber) -> QueueNumber {
-    match queue {
-        DEAD => FAILING,
-        DEAD_FIFO => FAILING_FIFO,
-        other => other,
-    }
 }

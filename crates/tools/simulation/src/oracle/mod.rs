@@ -10,6 +10,7 @@ mod delivery;
 mod existence;
 mod fifo;
 pub(crate) mod overtaking;
+pub(crate) mod restored;
 mod rule;
 pub(crate) mod topics;
 mod visible;
@@ -17,6 +18,7 @@ mod visible;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 pub use self::rule::Rule;
@@ -64,16 +66,23 @@ pub struct OracleOptions {
     pub redriven_queue: Option<QueueNumber>,
 }
 
-/// Checks a history and returns up to `VIOLATIONS_MAX` violations.
+impl OracleOptions {
+    /// The options for a run whose faults include steps of the clocks.
+    pub(crate) const WITH_CLOCK_STEPS: OracleOptions = OracleOptions {
+        has_low_move_limit: false,
+        counts_unconfirmed_receives: false,
+        clock_skew_ms: 1_020,
+        find_ms: 1_000,
+        visibility_timeout_ms_max: 4_000,
+        is_drained: false,
+        redriven_queue: None,
+    };
+}
+
+/// Checks a history, and returns the first few violations of each rule.
 pub fn check(history: &History, rules: &OracleOptions) -> Vec<Violation> {
     let messages = history.messages();
-    let mut violations = Vec::new();
-    for fault in &history.faults {
-        violations.push(Violation {
-            rule: Rule::Client,
-            text: fault.clone(),
-        });
-    }
+    let mut violations = history.violations.clone();
     for (key, message) in &messages {
         violations.extend(existence::check(*key, message, rules));
         violations.extend(delivery::check(*key, message, rules));
@@ -82,11 +91,19 @@ pub fn check(history: &History, rules: &OracleOptions) -> Vec<Violation> {
     violations.extend(fifo::check(&messages));
     violations.extend(visible::check(history, &messages, rules));
     violations.extend(topics::check(history, &messages));
-    violations.truncate(VIOLATIONS_MAX);
-    violations
+    first_of_each_rule(violations)
 }
 
-const VIOLATIONS_MAX: usize = 20;
+fn first_of_each_rule(mut violations: Vec<Violation>) -> Vec<Violation> {
+    const VIOLATIONS_PER_RULE: usize = 5;
+    let mut counts = BTreeMap::new();
+    violations.retain(|violation| {
+        let count = counts.entry(violation.rule).or_insert(0);
+        *count += 1;
+        *count <= VIOLATIONS_PER_RULE
+    });
+    violations
+}
 
 /// Returns the earliest time at which a received message could become visible again. This takes
 /// into account every visibility change that may have been applied by `until_ms`.

@@ -3,9 +3,11 @@
 //! Each rule is tested with a history that violates it. It is also tested with a similar history
 //! that must be accepted because the outcome of an operation is uncertain.
 
-use squorum_types::MessageId;
+use squorum_types::{MessageId, Timestamp};
 
+use super::restored::Restore;
 use super::*;
+use crate::environment::EPOCH_MS;
 use crate::history::{
     CallNumber, Changed, Counted, EmptyReceive, Interval, ReceiveUnknown, SendOutcome, Sent, Tag,
 };
@@ -53,6 +55,7 @@ fn received(tag: u64, call: u64, at_ms: u64, group: Option<&str>) -> Received {
         handle: format!("{tag}-{call}"),
         group: group.map(str::to_owned),
         sequence: group.map(|_| u128::from(tag)),
+        sent_at: Timestamp(EPOCH_MS),
         call: CallNumber(call),
         position_in_response: 0,
         interval: interval(at_ms),
@@ -61,12 +64,7 @@ fn received(tag: u64, call: u64, at_ms: u64, group: Option<&str>) -> Received {
 }
 
 fn changed(of: &Received, at_ms: u64, change: Change, outcome: ChangeOutcome) -> Changed {
-    Changed {
-        handle: of.handle.clone(),
-        change,
-        interval: interval(at_ms),
-        outcome,
-    }
+    of.changed(change, interval(at_ms), outcome)
 }
 
 fn deleted(of: &Received, at_ms: u64) -> Changed {
@@ -453,4 +451,94 @@ fn a_dead_letter_is_checked_as_the_same_message() {
     assert_eq!(broken(&history), NONE);
     history.redrive_sources.clear();
     assert_eq!(broken(&history), [Rule::Returned]);
+}
+
+/// The time at which the restored cluster starts.
+const RESTORED_MS: u64 = 100_000;
+
+/// Returns the rules that a history violates if it restores a backup from 1,000 to 1,100 ms, and
+/// message 2 is the successor of message 1.
+fn broken_after_restore(history: &History) -> Vec<Rule> {
+    let restore = Restore {
+        backup: Interval {
+            began_ms: 1_000,
+            ended_ms: 1_100,
+        },
+        start_ms: RESTORED_MS,
+        gap_ms: 0,
+        expiring: 9,
+        successors: vec![(Tag(1), Tag(2))],
+    };
+    let violations = restore.check(history, &OPTIONS);
+    let mut rules = Vec::from_iter(violations.iter().map(|it| it.rule));
+    rules.dedup();
+    rules
+}
+
+fn consume(history: &mut History, tag: u64, at_ms: u64) {
+    let delivery = received(tag, at_ms, at_ms, None);
+    history.changes.push(deleted(&delivery, at_ms + 10));
+    history.receives.push(delivery);
+}
+
+#[test]
+fn a_restore_has_the_sends_before_its_backup_and_not_those_after_it() {
+    for (sent_ms, if_missing, if_present) in [
+        (900, &[Rule::Lost][..], &NONE[..]),
+        (1_050, &NONE, &NONE),
+        (1_200, &NONE, &[Rule::Invented]),
+    ] {
+        let mut history = history(vec![sent(5, sent_ms, None)], vec![], vec![]);
+        assert_eq!(broken_after_restore(&history), if_missing);
+        consume(&mut history, 5, RESTORED_MS);
+        assert_eq!(broken_after_restore(&history), if_present);
+    }
+}
+
+#[test]
+fn a_restore_has_the_deletes_before_its_backup_and_not_those_after_it() {
+    for (deleted_ms, if_missing, if_present) in [
+        (900, &NONE[..], &[Rule::Returned][..]),
+        (1_050, &NONE, &NONE),
+        (1_200, &[Rule::Lost], &NONE),
+    ] {
+        let mut history = history(vec![sent(5, 0, None)], vec![], vec![]);
+        consume(&mut history, 5, deleted_ms);
+        assert_eq!(broken_after_restore(&history), if_missing);
+        consume(&mut history, 5, RESTORED_MS);
+        assert_eq!(broken_after_restore(&history), if_present);
+    }
+}
+
+#[test]
+fn a_backup_is_of_a_single_instant() {
+    let sends = vec![sent(5, 1_020, None), sent(6, 1_050, None)];
+    let mut later_only = history(sends, vec![], vec![]);
+    consume(&mut later_only, 6, RESTORED_MS);
+    assert_eq!(broken_after_restore(&later_only), [Rule::Lost]);
+
+    let mut passed = history(vec![sent(1, 0, None), sent(2, 1_020, None)], vec![], vec![]);
+    consume(&mut passed, 1, 1_030);
+    assert_eq!(broken_after_restore(&passed), [Rule::Lost]);
+    consume(&mut passed, 2, RESTORED_MS);
+    assert_eq!(broken_after_restore(&passed), NONE);
+}
+
+#[test]
+fn a_restore_keeps_visibility_timeouts_and_ages() {
+    let mut history = history(vec![sent(5, 0, None)], vec![], vec![]);
+    consume(&mut history, 5, RESTORED_MS);
+    let mut aged = history.clone();
+    aged.receives[0].sent_at = Timestamp(EPOCH_MS - 86_400_000);
+    assert_eq!(broken_after_restore(&aged), [Rule::Aged]);
+
+    let (held, hour) = (
+        received(5, 1, 100, None),
+        Change::VisibilityTimeout { ms: 3_600_000 },
+    );
+    history
+        .changes
+        .push(changed(&held, 200, hour, ChangeOutcome::Done));
+    history.receives.push(held);
+    assert_eq!(broken_after_restore(&history), [Rule::Early]);
 }

@@ -18,15 +18,16 @@ pub(crate) fn missing_copies(
     messages: &Messages<'_>,
 ) -> Vec<(QueueNumber, Tag)> {
     let is_missing = |copy: &_| {
-        messages
-            .get(copy)
-            .is_none_or(|it: &Message<'_>| it.receives.is_empty())
+        messages.get(copy).is_none_or(|it: &Message<'_>| {
+            it.receives.is_empty() && it.may_be_deleted_ms().is_none()
+        })
     };
     let mut missing_copies = Vec::new();
     for Published {
         tag,
         queues,
         outcome,
+        ..
     } in &history.publishes
     {
         let missing: Vec<_> = queues
@@ -34,7 +35,7 @@ pub(crate) fn missing_copies(
             .map(|queue| (*queue, *tag))
             .filter(is_missing)
             .collect();
-        if missing.len() < queues.len() || matches!(outcome, SendOutcome::Acknowledged { .. }) {
+        if missing.len() < queues.len() || outcome.is_acknowledged() {
             missing_copies.extend(missing);
         }
     }
@@ -52,6 +53,7 @@ pub(super) fn check(history: &History, messages: &Messages<'_>) -> Vec<Violation
         tag,
         queues,
         outcome,
+        ..
     } in &history.publishes
     {
         let SendOutcome::Acknowledged { sequence, .. } = outcome else {

@@ -11,25 +11,21 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use squorum_cluster::{ClusterRecord, Stage, write_record};
-use squorum_consensus::ApplyOn;
 use squorum_management::ManagedNode;
 use squorum_meta::ReplicationFactor::{self, Five, Three};
 use squorum_meta::{ClusterId, ClusterMembership, Member, Placement, read};
-use squorum_node::{Gateway, NodeOptions};
+use squorum_node::Gateway;
 use squorum_queue::{Limits, Shard};
-use squorum_types::service::{Authorized, CreateQueue, Messages, Queues};
-use squorum_types::{
-    FEATURE_LEVEL_MIN, GroupId, QueueAttributes, QueueName, Random, ShardId, TimeLimits,
-};
+use squorum_types::service::Messages;
+use squorum_types::{FEATURE_LEVEL_MIN, GroupId, QueueAttributes, Random, ShardId, TimeLimits};
 use tokio::time::sleep;
 
 use super::SHARDS;
-use super::call::caller;
-use super::client::standard_entry;
-use super::node::start_unready;
 use crate::Trace;
+use crate::client::front_end::{self, caller, entry, queue_name};
 use crate::history::Tag;
 use crate::machine::{CrashKind, Machine};
+use crate::node::{self, start_unready};
 use crate::oracle::{Rule, Violation};
 use crate::replicas::Replicas;
 use crate::report::Report;
@@ -246,14 +242,7 @@ fn metadata_level(machine: &Machine) -> u32 {
 
 /// Runs a node whose clients, like its workers and its peers, do not wait for its shards.
 async fn run_node(machine: Machine, nodes: usize, shared: Arc<Mutex<Shared>>) -> turmoil::Result {
-    let mut options = NodeOptions {
-        seeds: Vec::from_iter(node_names(nodes).iter().copied().map(address_of)),
-        advertise: address_of(machine.name),
-        incarnation: Some(machine.next_incarnation()),
-        shard_count: SHARDS,
-        apply_on: ApplyOn::Caller,
-        ..NodeOptions::new(machine.node_id(), machine.scratch())
-    };
+    let mut options = node::options(&machine, nodes, SHARDS);
     options.rebalance.replicas_per_node = Some(1);
     let process = machine.boot()?;
     let node = start_unready(&machine, process, options, SimDialer::default()).await?;
@@ -274,17 +263,11 @@ async fn run_node(machine: Machine, nodes: usize, shared: Arc<Mutex<Shared>>) ->
 
 /// Sends a message to a queue with one partition. Returns its shard if the send is acknowledged.
 async fn send(gateway: &Gateway, name: &str) -> Option<ShardId> {
-    let request = Authorized::new(CreateQueue {
-        name: QueueName::parse(&format!("{name}.fifo")).expect("the name is valid"),
-        attributes: QueueAttributes::fifo(),
-        specified: Default::default(),
-        tags: Default::default(),
-    });
-    let caller = caller();
-    let queue = Authorized::new(Queues::create_queue(gateway, &caller, request).await.ok()?);
-    let mut entry = standard_entry(Tag(0));
-    (entry.group_id, entry.deduplication_id) = (name.to_owned(), name.to_owned());
-    let results = Messages::send(gateway, &caller, &queue, vec![entry]).await;
+    let fifo = queue_name(&format!("{name}.fifo"));
+    let queue = front_end::create(gateway, fifo, QueueAttributes::fifo())
+        .await
+        .ok()?;
+    let results = Messages::send(gateway, &caller(), &queue, vec![entry(Tag(0), Some(name))]).await;
     results.ok()?.pop()?.ok()?;
     queue.partition(0, SHARDS).map(|it| it.shard)
 }

@@ -82,16 +82,14 @@ impl Drain {
 
 /// Returns the queue and tag of every message that is known to exist and has not been deleted.
 fn undelivered(shared: &Shared) -> Vec<(usize, u64)> {
-    shared.recorder.read(|history| {
-        let messages = history.messages();
-        let left = messages.iter().filter(|(_, message)| {
-            message.existed_ms().is_some() && message.may_be_deleted_ms().is_none()
-        });
-        let left = left
-            .map(|(key, _)| *key)
-            .chain(oracle::topics::missing_copies(history, &messages));
-        left.map(|(queue, tag)| (queue, tag.0)).collect()
-    })
+    let history = shared.recorder.lock();
+    let messages = history.messages();
+    let left = messages.iter().filter(|(_, message)| {
+        message.existed_ms().is_some() && message.may_be_deleted_ms().is_none()
+    });
+    let missing = oracle::topics::missing_copies(&history, &messages);
+    let left = left.map(|(key, _)| *key).chain(missing);
+    left.map(|(queue, tag)| (queue, tag.0)).collect()
 }
 
 fn describe(left: &[(usize, u64)]) -> String {

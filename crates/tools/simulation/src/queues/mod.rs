@@ -1,7 +1,5 @@
 //! Simulates complete nodes, with clients that send and receive messages through every node.
 
-mod body;
-pub(crate) mod call;
 mod client;
 pub mod controls;
 pub mod conversion;
@@ -9,38 +7,34 @@ mod copies;
 pub mod damage;
 pub mod distance;
 mod drain;
-mod gateways;
 mod layout;
-pub(crate) mod members;
-pub(crate) mod node;
+mod node;
 pub mod partial;
-pub(crate) mod plan;
+mod plan;
 mod push;
-mod redrive;
 pub mod scale;
 mod versions;
 
 use std::collections::VecDeque;
+use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use squorum_types::{GroupId, Random};
 
-use self::call::Call;
 use self::copies::Copy;
 use self::drain::Drain;
-use self::gateways::Gateways;
 use self::layout::Layout;
 use self::plan::{DiskLoss, Plan};
 use self::push::{Progress, PushRecorder};
 use self::versions::Versions;
-use crate::Trace;
-use crate::endpoint::Endpoint;
-use crate::history::{History, Published, Recorder, SendOutcome};
+use crate::client::ClusterHandle;
+use crate::history::{History, Published, Recorder};
 use crate::oracle::{self, OracleOptions, Rule, Violation};
 use crate::replicas::Replicas;
 use crate::report::Report;
 use crate::world::{NODE_NAMES, World};
+use crate::{Trace, members};
 
 /// Number of shards. It is small so that every shard is busy.
 const SHARDS: u16 = 3;
@@ -54,11 +48,8 @@ const CONVERGENCE_MS_MAX: u64 = 10_000;
 struct Shared {
     plan: Arc<Plan>,
     versions: Versions,
-    endpoints: Arc<[Endpoint<Call>]>,
-    gateways: Gateways,
-    recorder: Recorder,
+    cluster: ClusterHandle,
     push: PushRecorder,
-    trace: Trace,
     /// Set once the queues have been created.
     is_ready: Arc<AtomicBool>,
     /// Set once all faults have been healed. The clients then send a few final messages and drain
@@ -70,6 +61,14 @@ struct Shared {
     is_drained: Arc<AtomicBool>,
 }
 
+impl Deref for Shared {
+    type Target = ClusterHandle;
+
+    fn deref(&self) -> &ClusterHandle {
+        &self.cluster
+    }
+}
+
 impl Shared {
     fn new(plan: Plan, seed: u64, trace: Trace) -> Shared {
         let Layout {
@@ -77,14 +76,12 @@ impl Shared {
             bootstrap_nodes,
             ..
         } = plan.layout;
+        let recorder = Recorder::new(plan.queues.clone());
         Shared {
             versions: Versions::new(plan.starts_with_old_version, bootstrap_nodes, seed),
+            cluster: ClusterHandle::new(machines, bootstrap_nodes, recorder, trace),
             plan: Arc::new(plan),
-            endpoints: (0..machines).map(|_| Endpoint::default()).collect(),
-            gateways: Gateways::first(bootstrap_nodes),
-            recorder: Recorder::default(),
             push: PushRecorder::default(),
-            trace,
             is_ready: Arc::default(),
             is_healed: Arc::default(),
             is_sent: Arc::default(),
@@ -98,13 +95,13 @@ impl Shared {
             is_drained: self.is_drained.load(Ordering::Relaxed),
             ..self.plan.rules()
         };
-        let mut violations = self.recorder.read(|history| oracle::check(history, &rules));
+        let mut violations = oracle::check(&self.recorder.lock(), &rules);
         violations.extend(push::check(&self.push.lock()));
         violations
     }
 
     fn stats(&self, world: &World, replicas: &Replicas) -> Vec<(&'static str, u64)> {
-        let mut stats = self.recorder.read(stats);
+        let mut stats = stats(&self.recorder.lock());
         stats.extend(replicas.stats());
         stats.extend(world.stats());
         stats.extend(self.versions.stats());
@@ -142,7 +139,7 @@ fn stats(history: &History) -> Vec<(&'static str, u64)> {
     let messages = history.messages();
     let acknowledged = messages.values().filter(|m| m.acknowledged_ms().is_some());
     let deleted = messages.values().filter(|m| m.deleted_ms(0).is_some());
-    let is_published = |it: &&Published| matches!(it.outcome, SendOutcome::Acknowledged { .. });
+    let is_published = |it: &&Published| it.outcome.is_acknowledged();
     vec![
         ("sends", history.sends.len() as u64),
         ("acknowledged", acknowledged.count() as u64),

@@ -1,40 +1,24 @@
-//! Runs a complete node on a simulated machine.
+//! Runs a node with the settings that the plan selects.
 
 use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::StreamExt;
-use squorum_consensus::ApplyOn;
-use squorum_host::NodeParts;
 use squorum_management::ManagedNode;
 use squorum_meta::MEMBERS_MAX;
-use squorum_node::{CheckpointOptions, Disk, DiskSpace, NodeOptions, RebalanceOptions};
-use squorum_types::{FEATURE_LEVEL, Random};
-use tokio::sync::watch;
+use squorum_node::{CheckpointOptions, NodeOptions, RebalanceOptions};
+use squorum_types::FEATURE_LEVEL;
 
 use super::push::{self, PushPlan};
-use super::{SHARDS, Shared, call};
+use super::{SHARDS, Shared};
 use crate::environment::elapsed_ms;
-use crate::machine::{Machine, Process, write_log};
-use crate::world::{SimDialer, address_of, listen, node_names};
+use crate::machine::Machine;
+use crate::node::{options, start_process};
+use crate::world::SimDialer;
 
 const CHECKPOINT_LOG_BYTES: u64 = 64 << 10;
 /// This is short enough for the longer faults to outlast it.
 const CONFIRMATION_WAIT_MS: u64 = 2_000;
-
-/// Reports the free space on the simulated log disk, which the node gossips to other members.
-struct LogDisk(Machine);
-
-impl Disk for LogDisk {
-    fn space(&self) -> Option<DiskSpace> {
-        let space = self.0.disk_space()?;
-        Some(DiskSpace {
-            free_bytes: space.free_bytes,
-            total_bytes: space.total_bytes,
-        })
-    }
-}
 
 /// Runs the node until the simulation kills its process.
 pub(super) async fn run(machine: Machine, shared: Shared) -> turmoil::Result {
@@ -50,11 +34,7 @@ pub(super) async fn serve(
     shared: &Shared,
 ) -> turmoil::Result {
     push::start_runner(&node, shared, machine.number());
-    let mut calls = shared.endpoints[machine.number()].open();
-    while let Some(call) = calls.recv().await {
-        tokio::spawn(call::serve(node.clone(), call));
-    }
-    Ok(())
+    shared.cluster.serve(node, machine.number()).await
 }
 
 /// Runs a node from a copy of a member's disks, until the simulation kills it. The cluster is
@@ -72,14 +52,7 @@ pub(super) async fn start(
     let process = machine.boot()?;
     let push = shared.plan.push.as_ref().map(PushPlan::settings);
     let layout = shared.plan.layout;
-    let seeds = node_names(layout.bootstrap_nodes).iter().copied();
-    let incarnation = machine.next_incarnation();
     let mut options = NodeOptions {
-        seeds: seeds.map(address_of).collect(),
-        advertise: address_of(machine.name),
-        replaces: machine.replaces(),
-        incarnation: Some(incarnation),
-        shard_count: SHARDS,
         replication_factor: Some(layout.replication_factor),
         zone: layout.zone(machine.number()),
         // The delays are short enough for the longer faults to trigger repairs.
@@ -89,7 +62,6 @@ pub(super) async fn start(
             narrow_after: Duration::from_secs(5),
             replicas_per_node: layout.replicas_per_node,
         },
-        apply_on: ApplyOn::Caller,
         feature_level,
         checkpoint: CheckpointOptions {
             log_bytes: CHECKPOINT_LOG_BYTES,
@@ -97,13 +69,11 @@ pub(super) async fn start(
             log_bytes_kept: shared.plan.log_bytes_kept,
         },
         push: Arc::new(push.unwrap_or_default()),
-        ..NodeOptions::new(machine.node_id(), machine.scratch())
+        ..options(machine, layout.bootstrap_nodes, SHARDS)
     };
     options.limits.confirmation_wait_ms = CONFIRMATION_WAIT_MS;
-    if incarnation.boot_count > 1 {
-        shared
-            .recorder
-            .record(|it| it.restarts_ms.push(elapsed_ms()));
+    if options.incarnation.is_some_and(|it| it.boot_count > 1) {
+        shared.recorder.lock().restarts_ms.push(elapsed_ms());
         shared.push.lock().record_restart();
     }
     if layout.scales_session_limit {
@@ -113,47 +83,4 @@ pub(super) async fn start(
         options.limits.moved_bytes_max = bytes;
     }
     start_process(machine, process, options, SimDialer::default()).await
-}
-
-/// Starts a node on a machine that has just booted, and waits until it would serve clients.
-pub(crate) async fn start_process(
-    machine: &Machine,
-    process: Process,
-    options: NodeOptions,
-    dialer: SimDialer,
-) -> Result<Arc<ManagedNode>, Box<dyn Error>> {
-    let node = start_unready(machine, process, options, dialer).await?;
-    node.wait_for_shards().await;
-    Ok(node)
-}
-
-/// Like [`start_process`], but returns before the shards have their feature level.
-pub(super) async fn start_unready(
-    machine: &Machine,
-    mut process: Process,
-    options: NodeOptions,
-    dialer: SimDialer,
-) -> Result<Arc<ManagedNode>, Box<dyn Error>> {
-    let writer_random = Random::new(process.random.next_u64());
-    tokio::spawn(write_log(
-        process.stepper,
-        process.slow_syncs,
-        writer_random,
-    ));
-    let on_fatal = {
-        let machine = machine.clone();
-        Arc::new(move |reason| machine.fail(reason))
-    };
-    let parts = NodeParts {
-        store: process.store,
-        log: process.log,
-        clock: Arc::new(machine.clock.clone()),
-        entropy: process.entropy,
-        dialer: Arc::new(dialer),
-        incoming: listen().await?.boxed(),
-        disk: Arc::new(LogDisk(machine.clone())),
-        on_fatal,
-    };
-    let (progress, _progress) = watch::channel(None);
-    Ok(ManagedNode::start(options, parts, progress).await?)
 }

@@ -2,30 +2,14 @@
 
 use std::time::Duration;
 
-use squorum_types::{
-    AccountId, DeduplicationScope, QueueArn, QueueAttributes, QueueName, Random, RedrivePolicy,
-    Region,
-};
+use squorum_types::{DeduplicationScope, QueueAttributes, Random};
 
 use super::copies::CopyPlan;
 use super::layout::Layout;
 use super::push::PushPlan;
-use crate::history::QueueNumber;
+use crate::history::{QueueNumber, QueuePlan};
 use crate::oracle::OracleOptions;
 use crate::world::{self, Planned};
-
-/// The largest error that we tolerate in a delay or timeout if the run includes clock jumps.
-const DURATION_OFF_MS_MAX: u64 = 1_000;
-
-/// The configuration of one queue in a run.
-#[derive(Clone, Debug)]
-pub(super) struct QueuePlan {
-    pub(super) name: QueueName,
-    pub(super) attributes: QueueAttributes,
-    /// The source queue if this is a dead-letter queue, or `None` otherwise. In the simulation,
-    /// each dead-letter queue has exactly one source queue.
-    pub(super) source: Option<QueueNumber>,
-}
 
 #[derive(Clone, Debug)]
 pub(super) struct Plan {
@@ -153,21 +137,20 @@ impl Plan {
     }
 
     pub(super) fn rules(&self) -> OracleOptions {
-        let skew_ms = if self.has_clock_steps {
-            DURATION_OFF_MS_MAX
-        } else {
-            0
-        };
+        let options = OracleOptions::WITH_CLOCK_STEPS;
         OracleOptions {
             has_low_move_limit: self.moved_bytes_max.is_some(),
             counts_unconfirmed_receives: self.starts_with_old_version,
-            clock_skew_ms: skew_ms + 20,
-            find_ms: 1_000,
+            clock_skew_ms: if self.has_clock_steps {
+                options.clock_skew_ms
+            } else {
+                20
+            },
             visibility_timeout_ms_max: self.visibility_timeout_ms_max(),
-            is_drained: false,
             redriven_queue: self
                 .moved_queue()
                 .and_then(|queue| self.queues[queue].source),
+            ..options
         }
     }
 
@@ -187,11 +170,7 @@ fn queue(random: &mut Random, name: &str, scope: Option<DeduplicationScope>) -> 
         fifo.deduplication_scope = scope;
     }
     attributes.visibility_timeout_seconds = visibility_timeout_seconds(random);
-    QueuePlan {
-        name: QueueName::parse(name).expect("the queue name should be valid"),
-        attributes,
-        source: None,
-    }
+    QueuePlan::new(name, attributes)
 }
 
 /// Creates the configuration of a dead-letter queue, and adds a redrive policy with a low receive
@@ -200,22 +179,8 @@ fn dead_letters_of(random: &mut Random, number: QueueNumber, source: &mut QueueP
     let scope = source.attributes.fifo.as_ref();
     let scope = scope.map(|fifo| fifo.deduplication_scope);
     let mut dead = queue(random, &format!("dead-{}", source.name), scope);
-    dead.source = Some(number);
-    source.attributes.redrive_policy = Some(RedrivePolicy {
-        text: String::new(),
-        target: arn_of(&dead.name),
-        receives_max: 1 + random.below(2) as u32,
-    });
+    source.redrive_to(number, &mut dead, 1 + random.below(2) as u32);
     dead
-}
-
-/// Returns the ARN of a queue in the default account and region, which all clients use.
-pub(crate) fn arn_of(queue: &QueueName) -> QueueArn {
-    QueueArn {
-        region: Region::default(),
-        account: AccountId::default(),
-        name: queue.clone(),
-    }
 }
 
 pub(super) fn visibility_timeout_seconds(random: &mut Random) -> u32 {

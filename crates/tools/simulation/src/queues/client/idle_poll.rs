@@ -5,14 +5,14 @@
 
 use std::time::Duration;
 
-use squorum_types::service::ReceiveRequest;
-use squorum_types::{QueueAttributes, QueueName};
+use squorum_types::QueueAttributes;
 use tokio::time::sleep;
 
-use super::producer::standard_entry;
-use super::{Call, CallOutcome, Client, TIMEOUT};
-use crate::history::Tag;
-use crate::queues::plan::QueuePlan;
+use super::Client;
+use crate::client::front_end::poll;
+use crate::client::{Outcome, Outgoing, TIMEOUT, request};
+use crate::history::{QueuePlan, Tag};
+use crate::oracle::Rule;
 
 const WAIT_SECONDS: u32 = 3;
 /// Time between the start of the poll and the send, which lets the poll start waiting first.
@@ -20,40 +20,22 @@ const SEND_DELAY: Duration = Duration::from_millis(300);
 
 /// Runs the check on a new queue. All faults must have been healed.
 pub(super) async fn check(mut consumer: Client, mut producer: Client) {
-    let queue = QueuePlan {
-        name: QueueName::parse("idle").expect("the queue name should be valid"),
-        attributes: QueueAttributes::standard(),
-        source: None,
-    };
-    consumer.create(&queue).await;
-    let poll = consumer.call(TIMEOUT, |respond| Call::Receive {
-        queue: queue.name.clone(),
-        request: ReceiveRequest {
-            messages_max: 1,
-            visibility_timeout_seconds: None,
-            wait_time_seconds: Some(WAIT_SECONDS),
-            attempt_id: String::new(),
-            interrupt: squorum_types::Interrupt::default(),
-        },
-        is_disconnected: false,
-        respond,
-    });
+    let queue = QueuePlan::new("idle", QueueAttributes::standard());
+    consumer.create_as_planned(&queue).await;
+    let receive = request::receive(queue.name.clone(), poll(1, WAIT_SECONDS, None), false);
     let send = async {
         sleep(SEND_DELAY).await;
-        let make = |respond| Call::Send {
-            queue: queue.name.clone(),
-            entries: vec![standard_entry(Tag(0))],
-            respond,
-        };
-        producer.call(TIMEOUT, make).await
+        let (tag, group) = (Tag(0), None);
+        producer
+            .send_unrecorded(queue.name.clone(), &[Outgoing { tag, group }])
+            .await
     };
-    let ((received, polling), (sent, sending)) = tokio::join!(poll, send);
-    let is_sent = matches!(sent, CallOutcome::Done(results) if results.iter().all(Result::is_ok));
+    let receive = consumer.attempt(TIMEOUT, receive);
+    let ((received, polling), (sent, sending)) = tokio::join!(receive, send);
     let delay_ms = polling.ended_ms.saturating_sub(sending.ended_ms);
     let is_late = delay_ms > consumer.shared.plan.rules().find_ms;
-    if is_sent && is_late && matches!(received, CallOutcome::Done(_)) {
-        consumer.fault(format!(
-            "a long poll was still waiting {delay_ms} ms after a message was sent to its queue"
-        ));
+    if sent[0].is_acknowledged() && is_late && matches!(received, Outcome::Done(_)) {
+        let text = format!("a long poll was still waiting {delay_ms} ms after a send to its queue");
+        consumer.violate(Rule::Client, text);
     }
 }

@@ -1,195 +1,91 @@
-//! A simulated producer.
+//! The producers and the publisher.
 //!
-//! If the outcome of a send to a FIFO queue is unknown, the producer retries with the same
-//! deduplication ID. Occasionally it also repeats a send that has already succeeded.
+//! If the outcome for a FIFO queue or topic is unknown, they usually retry with the same
+//! deduplication ID. Occasionally they also repeat a request that has already succeeded.
 
-use squorum_types::service::{MessageError, SendEntry};
+use squorum_topics::Topics;
 
-use super::{Call, CallOutcome, Client, TIMEOUT};
-use crate::history::{Interval, QueueNumber, SendOutcome, Sent, Tag};
-use crate::queues::body;
+use super::Client;
+use crate::client::front_end::Topic;
+use crate::client::{Outgoing, body, request};
+use crate::history::{QueueNumber, Tag};
 
 const BATCH_MAX: u64 = 4;
 const GROUPS: u64 = 4;
 
-pub(super) struct Producer {
-    client: Client,
-    number: u64,
-    next: u64,
-}
-
-/// A message to send.
-#[derive(Clone, Debug)]
-struct OutgoingMessage {
-    tag: Tag,
-    /// The message group if the queue is a FIFO queue, or `None` otherwise. On a standard queue,
-    /// the message's group ID is derived from its tag instead.
-    group: Option<String>,
-}
-
-impl Producer {
-    pub(super) fn new(client: Client, number: u64) -> Producer {
-        Producer {
-            client,
-            number,
-            next: 0,
+pub(super) async fn produce(mut client: Client, number: u64) {
+    let mut count = 0;
+    let mut message = |client: &mut Client, queue| {
+        count += 1;
+        Outgoing {
+            tag: Tag(count * 100 + number),
+            group: client.is_fifo(queue).then(|| any_group(client)),
         }
+    };
+    while !client.is_healed() {
+        client.pause(client.shared.plan.send_pause_ms_max).await;
+        let queue = client.pick(&client.sources());
+        let batch = (0..=client.random.below(BATCH_MAX)).map(|_| message(&mut client, queue));
+        let batch = Vec::from_iter(batch);
+        send(&mut client, queue, &batch).await;
     }
-
-    pub(super) async fn run(mut self) {
-        while !self.client.is_healed() {
-            let pause_ms = self.client.shared.plan.send_pause_ms_max;
-            self.client.pause(pause_ms).await;
-            let queue = self.client.any_source();
-            let messages = self.messages(queue);
-            self.send(queue, messages).await;
-        }
-        // After the faults are healed, every node must accept messages for every queue.
-        for queue in self.client.sources() {
-            for node in self.client.shared.gateways.all() {
-                loop {
-                    self.client.node = node;
-                    let message = self.message(queue);
-                    if self.attempt(queue, &[message]).await.is_empty() {
-                        break;
-                    }
+    // After the faults are healed, every node must accept messages for every queue.
+    for queue in client.sources() {
+        for node in client.cluster.gateways.all() {
+            loop {
+                client.node = node;
+                let batch = [message(&mut client, queue)];
+                if client.send(queue, &batch).await.is_empty() {
+                    break;
                 }
             }
         }
     }
+}
 
-    fn messages(&mut self, queue: QueueNumber) -> Vec<OutgoingMessage> {
-        let count = 1 + self.client.random.below(BATCH_MAX);
-        (0..count).map(|_| self.message(queue)).collect()
+async fn send(client: &mut Client, queue: QueueNumber, batch: &[Outgoing]) {
+    let mut left = client.send(queue, batch).await;
+    if !client.is_fifo(queue) {
+        return;
     }
-
-    fn message(&mut self, queue: QueueNumber) -> OutgoingMessage {
-        self.next += 1;
-        let group = self.client.is_fifo(queue).then(|| {
-            let group = self.client.random.below(GROUPS);
-            format!("group {group}")
-        });
-        OutgoingMessage {
-            tag: Tag(self.next * 100 + self.number),
-            group,
-        }
+    while !left.is_empty() && !client.random.once_in(6) {
+        client.pause(500).await;
+        left = client.send(queue, &left).await;
     }
+    if client.random.once_in(12) {
+        client.send(queue, batch).await;
+    }
+}
 
-    async fn send(&mut self, queue: QueueNumber, messages: Vec<OutgoingMessage>) {
-        let mut left = self.attempt(queue, &messages).await;
-        if !self.client.is_fifo(queue) {
+/// Publishes to a FIFO topic, to which every queue but the dead-letter queues subscribes, and to a
+/// standard topic.
+pub(super) async fn publish(mut client: Client) {
+    let standard = Topic::new(client.random.next_u64().into());
+    let mut fifo = Topic::new(standard.id + 1);
+    if !client.shared.plan.has_computed_shards {
+        let place = request::on_gateway(async move |it| Ok(it.new_topic_shard(fifo.id)));
+        fifo.shard = client.request(place).await.flatten();
+    }
+    let (all, mut unordered) = (client.sources(), client.sources());
+    unordered.retain(|queue| !client.is_fifo(*queue));
+    for tag in (0..=u64::MAX).map(body::tag_without_tenant) {
+        if client.is_healed() {
             return;
         }
-        // Usually retry until the send is acknowledged, but sometimes give up.
-        while !left.is_empty() && !self.client.random.once_in(6) {
-            self.client.pause(500).await;
-            left = self.attempt(queue, &left).await;
+        client.pause(2 * client.shared.plan.send_pause_ms_max).await;
+        let group = (!client.random.once_in(4)).then(|| any_group(&mut client));
+        let message = Outgoing { tag, group };
+        if message.group.is_none() {
+            client.publish(standard, &unordered, &message).await;
+            continue;
         }
-        if self.client.random.once_in(12) {
-            self.attempt(queue, &messages).await;
-        }
-    }
-
-    /// Sends a batch once and returns the messages that were not acknowledged.
-    async fn attempt(
-        &mut self,
-        queue: QueueNumber,
-        messages: &[OutgoingMessage],
-    ) -> Vec<OutgoingMessage> {
-        let entries: Vec<SendEntry> = messages.iter().map(entry).collect();
-        let name = self.client.queue_name(queue);
-        let make = |respond| Call::Send {
-            queue: name,
-            entries,
-            respond,
-        };
-        let (call_outcome, interval) = self.client.call(TIMEOUT, make).await;
-        let outcomes: Vec<SendOutcome> = match call_outcome {
-            CallOutcome::Done(results) if results.len() == messages.len() => results
-                .into_iter()
-                .map(|result| self.outcome(result, interval))
-                .collect(),
-            CallOutcome::Done(results) => {
-                let count = results.len();
-                self.client.fault(format!(
-                    "received {count} results for {} messages",
-                    messages.len()
-                ));
-                return Vec::new();
-            }
-            CallOutcome::Unknown => vec![SendOutcome::Unknown; messages.len()],
-            CallOutcome::Rejected => vec![SendOutcome::Rejected; messages.len()],
-        };
-        let mut left = Vec::new();
-        for (message, outcome) in messages.iter().zip(outcomes) {
-            self.client.record_event(format_args!(
-                "producer {}: sent message {} to queue {queue}: {outcome:?}",
-                self.number, message.tag.0
-            ));
-            if !matches!(outcome, SendOutcome::Acknowledged { .. }) {
-                left.push(message.clone());
-            }
-            self.client.shared.recorder.record(|history| {
-                history.sends.push(Sent {
-                    queue,
-                    tag: message.tag,
-                    group: message.group.clone(),
-                    interval,
-                    outcome,
-                });
-            });
-        }
-        left
-    }
-
-    fn outcome(
-        &self,
-        result: Result<squorum_types::service::SentMessage, MessageError>,
-        interval: Interval,
-    ) -> SendOutcome {
-        match result {
-            Ok(sent) => SendOutcome::Acknowledged {
-                id: sent.id,
-                sequence: sent.sequence_number,
-            },
-            Err(MessageError::Throttled) => SendOutcome::Rejected,
-            Err(error @ MessageError::Unavailable) => {
-                self.client.record_failure(interval, error);
-                SendOutcome::Unknown
-            }
-            Err(error) => {
-                self.client
-                    .fault(format!("a valid message was rejected: {error}"));
-                SendOutcome::Unknown
-            }
+        while !client.publish(fifo, &all, &message).await && !client.random.once_in(6) {}
+        if client.random.once_in(6) {
+            client.publish(fifo, &all, &message).await;
         }
     }
 }
 
-/// Returns a message for a standard queue.
-pub(in crate::queues) fn standard_entry(tag: Tag) -> SendEntry {
-    entry(&OutgoingMessage { tag, group: None })
-}
-
-fn entry(message: &OutgoingMessage) -> SendEntry {
-    let deduplication_id = match message.group {
-        Some(_) => message.tag.0.to_string(),
-        None => String::new(),
-    };
-    let body = body::for_tag(message.tag);
-    SendEntry {
-        body_md5: [1; 16],
-        attributes: Default::default(),
-        size_bytes: body.len(),
-        body,
-        delay_seconds: None,
-        deliver_at: None,
-        group_id: match &message.group {
-            Some(group) => group.clone(),
-            None => body::tenant(message.tag),
-        },
-        deduplication_id,
-        deduplicates_by_content: false,
-        trace_header: String::new(),
-    }
+fn any_group(client: &mut Client) -> String {
+    format!("group {}", client.random.below(GROUPS))
 }

@@ -4,16 +4,14 @@
 use std::time::Duration;
 
 use futures::future::join_all;
-use squorum_types::service::{MessageError, ReceiveRequest};
-use squorum_types::{MessageId, QueueName};
+use squorum_types::QueueName;
 use tokio::time::{Instant, sleep};
 
-use super::producer::standard_entry;
-use super::publisher::publication;
-use super::{Call, CallOutcome, Client, TIMEOUT};
-use crate::history::Tag;
-use crate::queues::body;
-use crate::queues::push::{Acceptance, Progress, PushPlan, Route, Submitted};
+use super::Client;
+use crate::client::front_end::{Topic, poll};
+use crate::client::{Outgoing, body, request};
+use crate::history::{SendOutcome, Tag};
+use crate::queues::push::{self, Acceptance, Progress, PushPlan, Route, Submitted};
 
 const GROUPS: u64 = 3;
 /// Maximum pause between two bursts of messages.
@@ -53,14 +51,13 @@ impl Pusher {
     /// Creates the route's queues, and its mapping or subscription.
     pub(super) async fn connect(mut client: Client, plan: &PushPlan, route: Route) -> Pusher {
         for queue in plan.queues(route) {
-            client.create(&queue).await;
+            client.create_as_planned(&queue).await;
         }
-        let make = |respond| Call::Connect {
-            plan: plan.clone(),
-            route,
-            respond,
+        let connect = || {
+            let plan = plan.clone();
+            request::on_gateway(async move |gateway| push::connect(gateway, &plan, route).await)
         };
-        while !matches!(client.call(TIMEOUT, make).await.0, CallOutcome::Done(())) {}
+        client.insist(connect).await;
         Pusher {
             client,
             route,
@@ -114,83 +111,39 @@ impl Pusher {
         };
         // The message may be delivered before its send returns.
         record(Acceptance::Unknown);
-        let acceptance = match route {
-            Route::Topic => self.publish(tag).await,
-            _ => self.enqueue(tag, group).await,
+        let group = group.map(|it| it.to_string());
+        let (client, message) = (&mut self.client, Outgoing { tag, group });
+        let outcome = match route {
+            Route::Topic => {
+                client
+                    .publish_unrecorded(Topic::new(1), vec![route.queue()], &message)
+                    .await
+                    .0
+            }
+            _ => client
+                .send_unrecorded(route.queue(), &[message])
+                .await
+                .0
+                .remove(0),
         };
-        record(acceptance);
-        self.client
-            .record_event(format_args!("{route:?}: sent {}: {acceptance:?}", tag.0));
-    }
-
-    async fn enqueue(&mut self, tag: Tag, group: Option<u64>) -> Acceptance {
-        let mut entry = standard_entry(tag);
-        if let Some(group) = group {
-            (entry.group_id, entry.deduplication_id) = (group.to_string(), tag.0.to_string());
-        }
-        let make = |respond| Call::Send {
-            queue: self.route.queue(),
-            entries: vec![entry],
-            respond,
-        };
-        match self.client.call(TIMEOUT, make).await.0 {
-            CallOutcome::Done(results) => match &results[0] {
-                Ok(_) => Acceptance::Acknowledged,
-                Err(MessageError::Throttled) => Acceptance::Rejected,
-                Err(MessageError::Unavailable) => Acceptance::Unknown,
-                Err(error) => {
-                    self.client
-                        .fault(format!("a valid message was rejected: {error}"));
-                    Acceptance::Unknown
-                }
-            },
-            CallOutcome::Unknown => Acceptance::Unknown,
-            CallOutcome::Rejected => Acceptance::Rejected,
-        }
-    }
-
-    async fn publish(&mut self, tag: Tag) -> Acceptance {
-        let id = MessageId(u128::from(self.client.random.next_u64()).to_be_bytes());
-        let make = |respond| Call::Publish {
-            shard: None,
-            topic_id: 1,
-            publication: Box::new(publication(id, tag, None)),
-            queues: vec![self.route.queue()],
-            respond,
-        };
-        match self.client.call(TIMEOUT, make).await.0 {
-            CallOutcome::Done(_) => Acceptance::Acknowledged,
-            CallOutcome::Unknown => Acceptance::Unknown,
-            CallOutcome::Rejected => Acceptance::Rejected,
-        }
+        record(match outcome {
+            SendOutcome::Acknowledged { .. } => Acceptance::Acknowledged,
+            SendOutcome::Unknown => Acceptance::Unknown,
+            SendOutcome::Rejected => Acceptance::Rejected,
+        });
     }
 
     /// Records and deletes one batch of dead letters. Returns `false` if there were none.
     async fn read_dead_letters(&mut self) -> bool {
-        let route = self.route;
-        let make = |respond| Call::Receive {
-            queue: route.dead_letter_queue(),
-            request: ReceiveRequest {
-                messages_max: 10,
-                visibility_timeout_seconds: None,
-                wait_time_seconds: Some(0),
-                attempt_id: String::new(),
-                interrupt: squorum_types::Interrupt::default(),
-            },
-            is_disconnected: false,
-            respond,
-        };
-        let CallOutcome::Done(messages) = self.client.call(TIMEOUT, make).await.0 else {
-            return false;
-        };
+        let queue = self.route.dead_letter_queue();
+        let receive = request::receive(queue.clone(), poll(10, 0, None), false);
+        let messages = self.client.request(receive).await.unwrap_or_default();
         for message in &messages {
             self.record_dead_letter(body::tag(&message.body));
-            let make = |respond| Call::Delete {
-                queue: route.dead_letter_queue(),
-                handle: message.receipt_handle.clone(),
-                respond,
-            };
-            self.client.call(TIMEOUT, make).await;
+            let handles = vec![message.receipt_handle.clone()];
+            self.client
+                .request(request::delete(queue.clone(), handles))
+                .await;
         }
         !messages.is_empty()
     }
@@ -198,7 +151,7 @@ impl Pusher {
     fn record_dead_letter(&self, tag: Option<Tag>) {
         let route = self.route;
         self.client
-            .record_event(format_args!("{route:?}: dead letter {tag:?}"));
+            .event(format_args!("{route:?}: dead letter {tag:?}"));
         let mut history = self.client.shared.push.lock();
         if let Some(tag) = tag {
             history.dead_letters.insert((route, tag));
@@ -209,8 +162,6 @@ impl Pusher {
     }
 
     async fn is_empty(&mut self, queue: QueueName) -> bool {
-        let make = |respond| Call::Count { queue, respond };
-        let (count, _) = self.client.call(TIMEOUT, make).await;
-        matches!(count, CallOutcome::Done(0))
+        self.client.request(request::count(queue)).await == Some(0)
     }
 }

@@ -12,20 +12,18 @@ use squorum_node::Gateway;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::{MessageEnvelope, NewMessage};
 use squorum_types::controls::{Control, Controls, OFF, UNTIL_RESUMED};
-use squorum_types::service::{
-    Authorized, ChangeVisibilityEntry, CreateQueue, Messages, QueueInfo, Queues, ReceiveRequest,
-    ServiceError,
-};
+use squorum_types::service::{Authorized, Messages, QueueInfo, Queues, ServiceError};
 use squorum_types::{
     DeduplicationScope, PartitionId, QueueAttributes, QueueName, Random, Timestamp,
 };
 use tokio::time::{sleep, timeout};
 
 use super::{SHARDS, Shared, Stage};
+use crate::client::front_end::{
+    self, FoundQueue, caller, confirm, entry, find, poll, queue_name, visibility_change,
+};
 use crate::environment::{EPOCH_MS, elapsed_ms};
 use crate::history::Tag;
-use crate::queues::call::caller;
-use crate::queues::client::standard_entry;
 
 const FIFO_GROUPS: u64 = 16;
 /// The producers stop at this number of messages, so that the queue drains within seconds.
@@ -45,7 +43,6 @@ const RETRY_DELAYS: [&str; 3] = [
     "min=1s max=1s",
 ];
 
-type Queue = Authorized<Arc<QueueInfo>>;
 type Step<T = ()> = Result<T, ServiceError>;
 
 pub(super) struct Clients<'a> {
@@ -73,11 +70,12 @@ impl<'a> Clients<'a> {
         }
         let clients = Clients {
             gateway,
-            name: QueueName::parse(name).expect("the name is valid"),
+            name: queue_name(name),
             shared,
             random: Mutex::new(random),
         };
-        while clients.stage() == Stage::Filling && clients.create(&attributes).await.is_err() {
+        let create = || front_end::create(gateway, queue_name(name), attributes.clone());
+        while clients.stage() == Stage::Filling && create().await.is_err() {
             clients.pause(50).await;
         }
         futures::join!(
@@ -86,19 +84,6 @@ impl<'a> Clients<'a> {
             clients.consume(),
             clients.operate()
         );
-    }
-
-    async fn create(&self, attributes: &QueueAttributes) -> Step {
-        let request = Authorized::new(CreateQueue {
-            name: self.name.clone(),
-            attributes: attributes.clone(),
-            specified: Default::default(),
-            tags: Default::default(),
-        });
-        self.gateway
-            .create_queue(&caller(), request)
-            .await
-            .map(drop)
     }
 
     async fn produce(&self, node: usize) {
@@ -159,7 +144,7 @@ impl<'a> Clients<'a> {
         // Spread the sends as if the queue were busy. A gateway ignores this under a limit.
         queue.extra_active_partitions = queue.partition_count - 1;
         let entries = Vec::from_iter((0..count).map(|_| {
-            let mut entry = standard_entry(Tag(0));
+            let mut entry = entry(Tag(0), None);
             if queue.attributes.is_fifo() {
                 entry.group_id = self.below(FIFO_GROUPS).to_string();
                 entry.deduplication_id = self.below(u64::MAX).to_string();
@@ -195,22 +180,20 @@ impl<'a> Clients<'a> {
         if matches!(self.stage(), Stage::Filling | Stage::Limiting) {
             return Ok(Vec::new());
         }
-        let request = ReceiveRequest {
-            messages_max: [1, 1, 3, 10][self.below(4) as usize],
-            visibility_timeout_seconds: Some((!self.misbehaves(20)).into()),
-            wait_time_seconds: Some(if self.misbehaves(4) { 0 } else { 20 }),
-            attempt_id: String::new(),
-            interrupt: squorum_types::Interrupt::default(),
-        };
+        let (messages_max, hidden_seconds) =
+            (self.any(&[1, 1, 3, 10]), (!self.misbehaves(20)).into());
+        let wait_seconds = if self.misbehaves(4) { 0 } else { 20 };
+        let request = poll(messages_max, wait_seconds, Some(hidden_seconds));
         let (caller, queue) = (caller(), self.queue().await?);
         let delivery = Messages::receive(self.gateway, &caller, &queue, request).await?;
         // Dropping a delivery without confirming it is what a broken connection does.
         if self.misbehaves(10) {
             return Ok(Vec::new());
         }
-        let handles = Vec::from_iter(delivery.messages.iter().map(|it| it.receipt_handle.clone()));
-        delivery.confirm();
-        Ok(handles)
+        Ok(confirm(delivery)
+            .into_iter()
+            .map(|it| it.receipt_handle)
+            .collect())
     }
 
     async fn process(&self, handle: String) -> Step {
@@ -238,11 +221,7 @@ impl<'a> Clients<'a> {
     }
 
     async fn change_visibility(&self, handle: &str, seconds: u32) -> Step {
-        let entries = vec![ChangeVisibilityEntry {
-            handle: handle.to_owned(),
-            visibility_timeout_seconds: seconds,
-            error: None,
-        }];
+        let entries = visibility_change(handle, seconds);
         let queue = self.queue().await?;
         self.gateway
             .change_visibility(&caller(), &queue, entries)
@@ -332,12 +311,8 @@ impl<'a> Clients<'a> {
         Ok(())
     }
 
-    async fn queue(&self) -> Step<Queue> {
-        let caller = caller();
-        let found = self
-            .gateway
-            .find_queue(&caller, &caller.account, &self.name);
-        found.await.map(Authorized::new)
+    async fn queue(&self) -> Step<FoundQueue> {
+        find(self.gateway, &self.name).await
     }
 
     fn stage(&self) -> Stage {

@@ -16,7 +16,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use squorum_consensus::ApplyOn;
 use squorum_node::{CheckpointOptions, NodeOptions};
 use squorum_types::controls::Control;
 use squorum_types::{GroupId, MessageId, Random};
@@ -25,14 +24,14 @@ use self::checker::Checker;
 use self::clients::Clients;
 use self::replay::Replay;
 use super::SHARDS;
-use super::node::start_process;
 use crate::Trace;
 use crate::machine::Machine;
+use crate::node::{self, start_process};
 use crate::oracle::{Rule, Violation};
 use crate::replicas::Replicas;
 use crate::report::Report;
 use crate::trace::event;
-use crate::world::{self, NODE_NAMES, SimDialer, World, address_of};
+use crate::world::{self, NODE_NAMES, SimDialer, World};
 
 /// Every shard stores one partition of the queue.
 const PARTITIONS: usize = SHARDS as usize;
@@ -164,14 +163,9 @@ fn next_stage(
 
 async fn run_node(machine: Machine, is_fifo: bool, shared: Arc<Mutex<Shared>>) -> turmoil::Result {
     let options = NodeOptions {
-        seeds: NODE_NAMES.map(address_of).into(),
-        advertise: address_of(machine.name),
-        incarnation: Some(machine.next_incarnation()),
-        shard_count: SHARDS,
-        apply_on: ApplyOn::Caller,
         checkpoint: CHECKPOINTS,
         immediate_recreate_and_purge: true,
-        ..NodeOptions::new(machine.node_id(), machine.scratch())
+        ..node::options(&machine, NODE_NAMES.len(), SHARDS)
     };
     let mut process = machine.boot()?;
     let random = Random::new(process.random.next_u64());

@@ -154,7 +154,7 @@ impl Faults {
         let ids = Vec::from_iter(stubs.iter().map(|stub| stub.describe(0).id));
         self.record(world, what, node, ids.len());
         event!(self.shared.trace, world.now_ms(), "the IDs are {ids:?}");
-        self.shared.recorder.record(|it| it.damaged.extend(ids));
+        self.shared.recorder.lock().damaged.extend(ids);
     }
 
     fn record(&mut self, world: &World, what: &'static str, node: usize, count: usize) {

@@ -1,30 +1,25 @@
 //! The clients of one node. Every node sends, and only the first consumes the standard queue.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::try_join_all;
 use parking_lot::Mutex;
 use squorum_node::Gateway;
-use squorum_types::service::{
-    Authorized, CreateQueue, Messages, QueueInfo, Queues, ReceiveRequest, ServiceError,
-};
-use squorum_types::{PartitionId, QueueAttributes, QueueName};
+use squorum_types::service::{Messages, QueueInfo, ServiceError};
+use squorum_types::{PartitionId, QueueAttributes};
 use tokio::time::sleep;
 
 use super::{END_MS, MEASURE_MS, Path, Record, Request, SHARDS, START_MS};
+use crate::client::body;
+use crate::client::front_end::{self, FoundQueue, caller, confirm, entry, find, poll, queue_name};
 use crate::environment::elapsed_ms;
 use crate::history::Tag;
-use crate::queues::body;
-use crate::queues::call::caller;
-use crate::queues::client::standard_entry;
 
 const SEND_INTERVAL_MS: u64 = 17;
 /// Too few to keep up with the producers.
 const CONSUMERS: u64 = 6;
 const BURST_REQUESTS: usize = 20_000;
 
-type Queue = Authorized<Arc<QueueInfo>>;
 type Step<T = ()> = Result<T, ServiceError>;
 
 pub(super) struct Clients<'a> {
@@ -57,42 +52,26 @@ impl Clients<'_> {
     }
 
     /// Deletes one message many times at once.
-    async fn burst(&self, queue: &Queue) -> Step {
+    async fn burst(&self, queue: &FoundQueue) -> Step {
         let caller = caller();
-        let delivery = Messages::receive(self.gateway, &caller, queue, poll()).await?;
-        let handles = Vec::from_iter(delivery.messages.iter().map(|it| it.receipt_handle.clone()));
-        delivery.confirm();
+        let delivery = Messages::receive(self.gateway, &caller, queue, poll(1, 20, None)).await?;
+        let handles = Vec::from_iter(confirm(delivery).into_iter().map(|it| it.receipt_handle));
         let deletes =
             (0..BURST_REQUESTS).map(|_| self.gateway.delete(&caller, queue, handles.clone()));
         try_join_all(deletes).await.map(drop)
     }
 
-    async fn queue(&self, name: &str, attributes: QueueAttributes) -> Step<Queue> {
-        let (caller, name) = (caller(), QueueName::parse(name).expect("the name is valid"));
-        let request = CreateQueue {
-            name: name.clone(),
-            attributes,
-            specified: Default::default(),
-            tags: Default::default(),
-        };
-        self.gateway
-            .create_queue(&caller, Authorized::new(request))
-            .await?;
-        let found = self
-            .gateway
-            .find_queue(&caller, &caller.account, &name)
-            .await?;
-        Ok(Authorized::new(found))
+    async fn queue(&self, name: &str, attributes: QueueAttributes) -> Step<FoundQueue> {
+        front_end::create(self.gateway, queue_name(name), attributes).await?;
+        find(self.gateway, &queue_name(name)).await
     }
 
-    async fn send(&self, queue: &Queue, at_ms: u64) -> Step {
+    async fn send(&self, queue: &FoundQueue, at_ms: u64) -> Step {
         sleep_until(at_ms).await;
         let (tag, is_fifo) = (self.next_tag(), queue.attributes.is_fifo());
-        let mut entry = standard_entry(tag);
-        entry.group_id.clear();
-        if is_fifo {
-            (entry.group_id, entry.deduplication_id) = (tag.0.to_string(), tag.0.to_string());
-        } else {
+        let mut entry = entry(tag, is_fifo.then_some(&tag.0.to_string()));
+        if !is_fifo {
+            entry.group_id.clear();
             self.record.lock().backlog.insert(tag, at_ms);
         }
         let caller = caller();
@@ -104,7 +83,7 @@ impl Clients<'_> {
         self.timed("send", path, send).await.map(drop)
     }
 
-    async fn consume(&self, queue: &Queue, from_ms: u64) -> Step {
+    async fn consume(&self, queue: &FoundQueue, from_ms: u64) -> Step {
         sleep_until(from_ms).await;
         let caller = caller();
         // Only the FIFO queue has a single leader.
@@ -113,11 +92,9 @@ impl Clients<'_> {
             false => Path::Forwarded,
         };
         while elapsed_ms() < END_MS {
-            let receive = Messages::receive(self.gateway, &caller, queue, poll());
+            let receive = Messages::receive(self.gateway, &caller, queue, poll(1, 20, None));
             let delivery = self.timed("receive", path, receive).await?;
-            let messages = delivery.messages.clone();
-            delivery.confirm();
-            for message in messages {
+            for message in confirm(delivery) {
                 self.record_delivery(body::tag(&message.body));
                 let delete = self
                     .gateway
@@ -167,16 +144,6 @@ impl Clients<'_> {
             took_ms: elapsed_ms() - began_ms,
         });
         result
-    }
-}
-
-fn poll() -> ReceiveRequest {
-    ReceiveRequest {
-        messages_max: 1,
-        visibility_timeout_seconds: None,
-        wait_time_seconds: Some(20),
-        attempt_id: String::new(),
-        interrupt: squorum_types::Interrupt::default(),
     }
 }
 

@@ -11,7 +11,6 @@ use std::future::pending;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use squorum_consensus::ApplyOn;
 use squorum_host::Node;
 use squorum_node::NodeOptions;
 use squorum_types::{Random, TimeLimits};
@@ -20,11 +19,11 @@ use self::clients::{Clients, sleep_until};
 use crate::Trace;
 use crate::history::Tag;
 use crate::machine::Machine;
+use crate::node::{self, start_process};
 use crate::oracle::{Rule, Violation};
-use crate::queues::node::start_process;
 use crate::report::Report;
 use crate::trace::event;
-use crate::world::{Fault, LinkFault, SimDialer, World, address_of, node_names};
+use crate::world::{Fault, LinkFault, SimDialer, World, node_names};
 
 const NODES: usize = 3;
 /// Eight shards do not divide evenly among the nodes, so consecutive ones may have the same leader.
@@ -112,14 +111,10 @@ pub fn run(seed: u64, trace: Trace) -> Report {
 async fn run_node(machine: Machine, seed: u64, record: Arc<Mutex<Record>>) -> turmoil::Result {
     let options = NodeOptions {
         name: machine.name.to_owned(),
-        seeds: Vec::from_iter(node_names(NODES).iter().copied().map(address_of)),
-        advertise: address_of(machine.name),
-        incarnation: Some(machine.next_incarnation()),
         shard_count: SHARDS,
         // With the default, the lease of an idle leader lapses between heartbeats at this distance.
         time_limits: TimeLimits::new(200).expect("the round trip is within the range"),
-        apply_on: ApplyOn::Caller,
-        ..NodeOptions::new(machine.node_id(), machine.scratch())
+        ..node::options(&machine, NODES, SHARDS)
     };
     machine.make_syncs_steady();
     let process = machine.boot_with_segments(SEGMENT_BYTES)?;

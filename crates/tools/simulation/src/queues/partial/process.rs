@@ -7,7 +7,6 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use http::{Request, Response};
 use serde_json::Value;
-use squorum_consensus::ApplyOn;
 use squorum_identities::{Profile, bootstrap_change};
 use squorum_management::{ManagedNode, StopAnswer, StopMode};
 use squorum_node::{BootstrapKeys, ChangeRecords, CheckpointOptions, ClusterHealth, NodeOptions};
@@ -19,13 +18,13 @@ use super::Shared;
 use super::plan::Plan;
 use super::record::{Health, Leader};
 use super::workload::{SHARDS, Workload};
+use crate::client::body;
 use crate::environment::{EPOCH_MS, SimEntropy, elapsed_ms};
 use crate::machine::Machine;
-use crate::queues::body;
-use crate::queues::node::start_process;
+use crate::node::{self, start_process};
 use crate::runner::{self, NoSchedules};
 use crate::trace::event;
-use crate::world::{SimDialer, address_of, node_names};
+use crate::world::SimDialer;
 
 const HEALTH_INTERVAL: Duration = Duration::from_millis(400);
 const LEADER_INTERVAL: Duration = Duration::from_millis(50);
@@ -50,16 +49,11 @@ pub(super) async fn run(machine: Machine, shared: Shared) -> turmoil::Result {
 }
 
 fn options(machine: &Machine, plan: &Plan) -> NodeOptions {
-    let defaults = NodeOptions::new(machine.node_id(), machine.scratch());
+    let defaults = node::options(machine, plan.nodes, SHARDS);
     let mut options = NodeOptions {
         name: machine.name.to_owned(),
-        seeds: Vec::from_iter(node_names(plan.nodes).iter().copied().map(address_of)),
-        advertise: address_of(machine.name),
-        incarnation: Some(machine.next_incarnation()),
-        shard_count: SHARDS,
         replication_factor: Some(plan.replication_factor),
         time_limits: plan.limits,
-        apply_on: ApplyOn::Caller,
         bootstrap_keys: plan.has_authentication.then(root_keys),
         push: Arc::new(plan.push.settings()),
         ..defaults

@@ -9,22 +9,21 @@ use squorum_identities::Identities;
 use squorum_management::ManagedNode;
 use squorum_node::Gateway;
 use squorum_node::proposals::MetaHandle;
-use squorum_topics::{Publish, Recipient, SubscriptionId, Topics};
+use squorum_topics::Topics;
 use squorum_types::service::{
-    Authorized, CreateQueue, MessageError, Messages, QueueInfo, Queues, ReceiveRequest,
-    ReceivedMessage, ServiceError,
+    Authorized, MessageError, Messages, QueueInfo, Queues, ReceivedMessage, ServiceError,
 };
-use squorum_types::{Caller, MessageId, QueueAttributes, QueueName, RedrivePolicy};
+use squorum_types::{Caller, QueueAttributes, RedrivePolicy};
 use tokio::time::sleep;
 
 use super::Shared;
 use super::record::{Operation, Path, Request};
+use crate::client::body;
+use crate::client::front_end::{
+    self, Topic, arn_of, caller, confirm, entry, find, poll, publication, queue_name,
+};
 use crate::environment::elapsed_ms;
 use crate::history::Tag;
-use crate::queues::body;
-use crate::queues::call::caller;
-use crate::queues::client::{publication, standard_entry};
-use crate::queues::plan::arn_of;
 use crate::queues::push::{self, Route};
 
 pub(super) const SHARDS: u16 = 4;
@@ -73,26 +72,17 @@ impl Workload<'_> {
 
     /// Creates a queue, unless another node has already done so.
     async fn queue(&self, name: &str, attributes: QueueAttributes) -> Queue {
-        let name = QueueName::parse(name).expect("the queue name should be valid");
-        let (gateway, caller) = (self.gateway, &self.caller);
+        let name = queue_name(name);
         let attributes = QueueAttributes {
             visibility_timeout_seconds: self.shared.plan.limits.stall().as_secs() as u32,
             ..attributes
         };
         loop {
-            let request = CreateQueue {
-                name: name.clone(),
-                attributes: attributes.clone(),
-                specified: Default::default(),
-                tags: Default::default(),
-            };
-            if gateway
-                .create_queue(caller, Authorized::new(request))
-                .await
-                .is_ok()
-                && let Ok(queue) = gateway.find_queue(caller, &caller.account, &name).await
+            let create = front_end::create(self.gateway, name.clone(), attributes.clone());
+            if create.await.is_ok()
+                && let Ok(queue) = find(self.gateway, &name).await
             {
-                return queue;
+                return Arc::clone(&queue);
             }
             sleep(RETRY_PAUSE).await;
         }
@@ -209,21 +199,23 @@ impl Workload<'_> {
     }
 
     async fn read(&self, empty: &Queue) {
-        let confirm = async {
+        let confirms = async {
             loop {
                 self.request(Operation::Confirm, self.meta.confirm()).await;
                 sleep(PAUSE / 2).await;
             }
         };
-        let poll = async {
+        let polls = async {
             loop {
                 let queue = Authorized::new(Arc::clone(empty));
-                let poll = self.gateway.receive(&self.caller, &queue, short_poll(None));
+                let poll = self
+                    .gateway
+                    .receive(&self.caller, &queue, poll(10, 0, None));
                 self.request(Operation::EmptyPoll, poll).await;
                 sleep(2 * PAUSE).await;
             }
         };
-        tokio::join!(confirm, poll);
+        tokio::join!(confirms, polls);
     }
 
     async fn tag(&self, queue: &Queue) {
@@ -244,10 +236,7 @@ impl Workload<'_> {
 
     async fn send(&self, queue: &Queue, group: &str) -> Option<Tag> {
         let tag = self.next_tag();
-        let mut entry = standard_entry(tag);
-        if queue.attributes.is_fifo() {
-            (entry.group_id, entry.deduplication_id) = (group.to_owned(), tag.0.to_string());
-        }
+        let entry = entry(tag, queue.attributes.is_fifo().then_some(group));
         let send = async {
             let queue = Authorized::new(Arc::clone(queue));
             first_result(self.gateway.send(&self.caller, &queue, vec![entry]).await)
@@ -257,19 +246,9 @@ impl Workload<'_> {
 
     async fn publish(&self, queue: &Queue) -> Option<Tag> {
         let tag = self.next_tag();
-        let mut publication = publication(MessageId(u128::from(tag.0).to_be_bytes()), tag, None);
-        publication.recipients.push(Recipient {
-            queue: Authorized::new(Arc::clone(queue)),
-            subscription: SubscriptionId([1; 16]),
-            is_raw: true,
-            cause: None,
-        });
-        let publish = Authorized::new(Publish {
-            shard: None,
-            deduplication_key: 0,
-            topic_id: tag.0.into(),
-            publications: vec![publication],
-        });
+        let publication = publication(tag.0, tag, None, body::for_tag(tag));
+        let queues = vec![Authorized::new(Arc::clone(queue))];
+        let publish = Topic::new(tag.0.into()).publish(publication, queues);
         let published = self.request(
             Operation::Publish,
             self.gateway.publish(&self.caller, publish),
@@ -285,13 +264,9 @@ impl Workload<'_> {
         let queue = Authorized::new(Arc::clone(queue));
         let receive = self
             .gateway
-            .receive(&self.caller, &queue, short_poll(visibility_seconds));
-        let Some(delivery) = self.request(Operation::Receive, receive).await else {
-            return Vec::new();
-        };
-        let messages = delivery.messages.clone();
-        delivery.confirm();
-        messages
+            .receive(&self.caller, &queue, poll(10, 0, visibility_seconds));
+        let delivery = self.request(Operation::Receive, receive).await;
+        delivery.map(confirm).unwrap_or_default()
     }
 
     async fn delete(&self, queue: &Queue, message: ReceivedMessage) {
@@ -347,16 +322,6 @@ struct Routes {
     /// It is mapped to a function.
     mapped: Queue,
     empty: Queue,
-}
-
-fn short_poll(visibility_timeout_seconds: Option<u32>) -> ReceiveRequest {
-    ReceiveRequest {
-        messages_max: 10,
-        visibility_timeout_seconds,
-        wait_time_seconds: Some(0),
-        attempt_id: String::new(),
-        interrupt: squorum_types::Interrupt::default(),
-    }
 }
 
 /// Returns the result of the only entry of a batch.

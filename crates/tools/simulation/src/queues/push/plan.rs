@@ -6,11 +6,12 @@ use squorum_functions::{AllowedPrefix, EndpointUrl, Format, FunctionSettings, Pu
 use squorum_topics::SubscriptionId;
 use squorum_types::{QueueAttributes, QueueName, Random, RedrivePolicy};
 
-use crate::queues::plan::{QueuePlan, arn_of};
+use crate::client::front_end::arn_of;
+use crate::history::QueuePlan;
 
 /// The URL of the subscription. The transport is simulated, so no URL is ever resolved.
 pub(super) const ENDPOINT_URL: &str = "http://simulation.invalid/endpoint";
-/// The ID that `Call::Publish` uses for the subscription of its first queue.
+/// The ID that a publish uses for the subscription of its first queue.
 pub(super) const SUBSCRIPTION_ID: SubscriptionId = SubscriptionId([1; 16]);
 /// Time for which a runner keeps a message hidden after the longest possible call.
 const LEASE_MARGIN_SECONDS: u32 = 5;

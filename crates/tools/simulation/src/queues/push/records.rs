@@ -11,7 +11,7 @@ use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, Region};
 
 use super::plan::{ENDPOINT_URL, PushPlan, Route, SUBSCRIPTION_ID};
-use crate::queues::plan::arn_of;
+use crate::client::front_end::arn_of;
 
 const DELIVERY_POLICY: &str =
     r#"{"healthyRetryPolicy":{"numRetries":2,"minDelayTarget":1,"maxDelayTarget":2}}"#;

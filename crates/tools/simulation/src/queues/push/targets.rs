@@ -18,10 +18,11 @@ use squorum_types::Random;
 use tokio::time::sleep;
 
 use super::plan::{ENDPOINT_URL, Route};
+use crate::client::body;
+use crate::client::front_end::arn_of;
 use crate::environment::elapsed_ms;
 use crate::history::Tag;
-use crate::queues::plan::arn_of;
-use crate::queues::{Shared, body};
+use crate::queues::Shared;
 use crate::trace::event;
 use crate::world::node_names;
 

@@ -1,15 +1,11 @@
 //! The requests that the operator sends to a node. This module takes the place of the admin API.
 
-use std::sync::Arc;
-
 use squorum_management::FewerReplicas::Allowed;
-use squorum_management::ManagedNode;
 use squorum_meta::ReplicationFactor;
 use squorum_meta::command::PlacementChange;
 use squorum_types::NodeId;
-use tokio::sync::oneshot;
 
-use crate::endpoint::respond;
+use crate::client::request::Request;
 
 #[derive(Clone, Debug)]
 pub(super) enum AdminRequest {
@@ -20,25 +16,21 @@ pub(super) enum AdminRequest {
     Change(PlacementChange),
 }
 
-#[derive(Debug)]
-pub(super) struct AdminCall {
-    pub(super) request: AdminRequest,
-    pub(super) respond: oneshot::Sender<Result<(), String>>,
-}
-
-pub(super) async fn serve(node: Arc<ManagedNode>, call: AdminCall) {
-    let work = async {
-        match call.request {
-            AdminRequest::SetReplicationFactor(it) => {
-                text(node.administration.set_replication_factor(it).await)
+impl AdminRequest {
+    pub(super) fn into_request(self) -> Request<Result<(), String>> {
+        Request::new(async move |node| {
+            let administration = &node.administration;
+            match self {
+                Self::SetReplicationFactor(it) => {
+                    text(administration.set_replication_factor(it).await)
+                }
+                Self::Add(id) => text(administration.add_node(id).await),
+                Self::Drain(id) => text(administration.drain_node(id, Allowed).await),
+                Self::Remove(id) => text(administration.remove_node(id, Allowed).await),
+                Self::Change(change) => text(node.force_placement(change).await),
             }
-            AdminRequest::Add(id) => text(node.administration.add_node(id).await),
-            AdminRequest::Drain(id) => text(node.administration.drain_node(id, Allowed).await),
-            AdminRequest::Remove(id) => text(node.administration.remove_node(id, Allowed).await),
-            AdminRequest::Change(change) => text(node.force_placement(change).await),
-        }
-    };
-    respond(call.respond, work).await;
+        })
+    }
 }
 
 fn text<T>(result: Result<T, impl ToString>) -> Result<(), String> {

@@ -8,8 +8,6 @@ use squorum_consensus::Leadership;
 use squorum_meta::{ClusterMembership, read};
 use squorum_types::{GroupId, NodeId};
 
-use super::admin::AdminCall;
-use crate::endpoint::Endpoint;
 use crate::machine::{CrashKind, Machine};
 use crate::oracle::{Rule, Violation};
 use crate::world::{Fault, Planned, World};
@@ -66,7 +64,6 @@ pub(super) struct Control(Arc<Mutex<State>>);
 #[derive(Debug, Default)]
 struct State {
     machines: Arc<[Machine]>,
-    endpoints: BTreeMap<usize, Endpoint<AdminCall>>,
     orders: Vec<Order>,
     violation: Option<Violation>,
     /// Whether a node is gone for good, but may still be listed as a replica.
@@ -86,10 +83,6 @@ impl Control {
 
     pub(super) fn machines(&self) -> Arc<[Machine]> {
         Arc::clone(&self.0.lock().machines)
-    }
-
-    pub(super) fn endpoint(&self, machine: usize) -> Endpoint<AdminCall> {
-        self.0.lock().endpoints.entry(machine).or_default().clone()
     }
 
     /// Asks the driver to perform an action before the next millisecond begins.

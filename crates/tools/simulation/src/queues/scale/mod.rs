@@ -118,7 +118,7 @@ fn drive(
                 .step(shared, now_ms)?;
         }
         if Replicas::is_due(now_ms) {
-            shared.recorder.read(oracle::availability::check)?;
+            oracle::availability::check(&shared.recorder.lock())?;
         }
         let is_converged = have_converged(world, replicas, control)?;
         if is_done && is_converged {

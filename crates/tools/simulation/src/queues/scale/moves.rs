@@ -10,9 +10,9 @@ use squorum_types::{GroupId, NodeId, QueueName, ShardId};
 use super::admin::AdminRequest;
 use super::control::Counted;
 use super::operator::{Operator, Step};
+use crate::client::front_end::arn_of;
 use crate::environment::elapsed_ms;
 use crate::queues::SHARDS;
-use crate::queues::plan::arn_of;
 
 const RESIZE_PAUSE_MS_MAX: u64 = 1_500;
 /// Queues are not widened beyond this number of partitions, so that each partition stays busy.

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use squorum_types::{NodeId, Random};
 
-use super::admin::{AdminCall, AdminRequest};
+use super::admin::AdminRequest;
 use super::control::{Control, Counted, Order};
 use super::plan::ScalePlan;
 use crate::endpoint::CallResult;
@@ -178,16 +178,11 @@ impl Operator {
     /// Sends a request to a random node once.
     pub(super) async fn attempt(&mut self, request: AdminRequest) -> Result<(), String> {
         let machine = self.shared.gateways.any(&mut self.random);
-        let make = |respond| AdminCall {
-            request: request.clone(),
-            respond,
-        };
-        let result = match self
-            .control
-            .endpoint(machine)
-            .call(CALL_TIMEOUT, make)
-            .await
-        {
+        let (node, call) = (
+            &self.shared.endpoints[machine],
+            request.clone().into_request(),
+        );
+        let result = match call.send_to(node, CALL_TIMEOUT).await {
             CallResult::Response(result) => result,
             other => Err(format!("{other:?}")),
         };

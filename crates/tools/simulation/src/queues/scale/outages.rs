@@ -15,12 +15,13 @@ impl Outages {
         if std::mem::replace(&mut self.is_ongoing, is_outage) == is_outage {
             return;
         }
-        recorder.record(|history| match history.outages.last_mut() {
+        let mut history = recorder.lock();
+        match history.outages.last_mut() {
             Some(last) if !is_outage => last.ended_ms = now_ms + RECOVERY_MS,
             _ => history.outages.push(Interval {
                 began_ms: now_ms,
                 ended_ms: u64::MAX,
             }),
-        });
+        }
     }
 }

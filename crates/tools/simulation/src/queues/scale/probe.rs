@@ -1,22 +1,20 @@
 //! The requests that scenarios make to queues of their own, which the oracle does not check.
 
 use std::cell::Cell;
-use std::time::Duration;
 
-use squorum_types::service::{QueueInfo, ReceiveRequest};
+use squorum_types::service::QueueInfo;
 use squorum_types::{GroupId, QueueAttributes, QueueName};
 
 use super::operator::{Operator, Step, sleep_ms};
+use crate::client::TIMEOUT;
+use crate::client::front_end::{entry, poll};
+use crate::client::request::{self, ServiceRequest};
 use crate::endpoint::CallResult;
 use crate::environment::elapsed_ms;
-use crate::history::{Interval, Tag};
+use crate::history::{Interval, QueuePlan, Tag};
 use crate::oracle::{Rule, Violation};
 use crate::queues::SHARDS;
-use crate::queues::call::{Call, ReplySender};
-use crate::queues::client::standard_entry;
-use crate::queues::plan::QueuePlan;
 
-const CALL_TIMEOUT: Duration = Duration::from_secs(12);
 const RETRY_PAUSE_MS: u64 = 50;
 
 /// A FIFO queue, which has only one partition. A standard queue could avoid the shard under test.
@@ -32,17 +30,9 @@ impl Operator {
         name: &str,
         attributes: QueueAttributes,
     ) -> Step<QueueInfo> {
-        let queue = QueuePlan {
-            name: QueueName::parse(name).expect("the queue name should be valid"),
-            attributes,
-            source: None,
-        };
+        let queue = QueuePlan::new(name, attributes);
         let machine = self.shared.gateways.any(&mut self.random);
-        let make = |respond| Call::Create {
-            queue: Box::new(queue.clone()),
-            has_computed_shards: false,
-            respond,
-        };
+        let make = || request::create(queue.clone());
         self.call(machine, make, |()| true).await?;
         let mut reader = self.fork();
         let info = || reader.queue_info(&queue.name);
@@ -64,19 +54,13 @@ impl Operator {
     }
 
     pub(super) async fn send(&self, machine: usize, probe: &Probe) -> Step {
-        let mut entry = standard_entry(Tag(0));
-        entry.group_id = "probe".to_owned();
+        let mut entry = entry(Tag(0), Some("probe"));
         entry.deduplication_id = format!("{machine}-{}", elapsed_ms());
-        let make = |respond| Call::Send {
-            queue: probe.name.clone(),
-            entries: vec![entry.clone()],
-            respond,
-        };
         let is_sent = |results: &Vec<Result<_, _>>| results.iter().all(Result::is_ok);
         let (began_ms, attempts) = (elapsed_ms(), Cell::new(0));
-        let counted = |respond| {
+        let counted = || {
             attempts.set(attempts.get() + 1);
-            make(respond)
+            request::send(probe.name.clone(), vec![entry.clone()])
         };
         self.call(machine, counted, is_sent).await?;
         if attempts.get() > 1 {
@@ -85,27 +69,14 @@ impl Operator {
                 ended_ms: elapsed_ms(),
             };
             let failure = (interval, format!("a send to {} was repeated", probe.name));
-            self.shared
-                .recorder
-                .record(|history| history.failures.push(failure));
+            self.shared.recorder.lock().failures.push(failure);
         }
         Ok(())
     }
 
     /// Receives a message and leaves it visible. Returns `false` if the queue had none.
     pub(super) async fn receive(&self, machine: usize, probe: &Probe) -> Step<bool> {
-        let make = |respond| Call::Receive {
-            queue: probe.name.clone(),
-            request: ReceiveRequest {
-                messages_max: 1,
-                visibility_timeout_seconds: Some(0),
-                wait_time_seconds: Some(0),
-                attempt_id: String::new(),
-                interrupt: squorum_types::Interrupt::default(),
-            },
-            is_disconnected: false,
-            respond,
-        };
+        let make = || request::receive(probe.name.clone(), poll(1, 0, Some(0)), false);
         Ok(!self.call(machine, make, |_| true).await?.is_empty())
     }
 
@@ -116,24 +87,21 @@ impl Operator {
         probe: &Probe,
         accept: fn(&u64) -> bool,
     ) -> Step<u64> {
-        let make = |respond| Call::Count {
-            queue: probe.name.clone(),
-            respond,
-        };
+        let make = || request::count(probe.name.clone());
         self.call(machine, make, accept).await
     }
 
     /// Repeats a call until it returns a value that `accept` returns `true` for.
-    pub(super) async fn call<T: std::fmt::Debug>(
+    pub(super) async fn call<T: std::fmt::Debug + Send + 'static>(
         &self,
         machine: usize,
-        make: impl Fn(ReplySender<T>) -> Call,
+        make: impl Fn() -> ServiceRequest<T>,
         accept: impl Fn(&T) -> bool,
     ) -> Step<T> {
         let deadline_ms = self.deadline_ms();
         loop {
-            match self.shared.endpoints[machine]
-                .call(CALL_TIMEOUT, &make)
+            match make()
+                .send_to(&self.shared.endpoints[machine], TIMEOUT)
                 .await
             {
                 CallResult::Response(Ok(value)) if accept(&value) => return Ok(value),

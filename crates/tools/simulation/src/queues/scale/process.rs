@@ -1,4 +1,4 @@
-//! Runs a node that also serves the operator and reports on its replicas.
+//! Runs a node that also reports on its replicas.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,7 +6,6 @@ use std::time::Duration;
 use squorum_management::ManagedNode;
 use squorum_node::NodeError;
 
-use super::admin;
 use super::control::Control;
 use crate::machine::Machine;
 use crate::queues::{Shared, node};
@@ -28,14 +27,7 @@ pub(super) async fn run(machine: Machine, shared: Shared, control: Control) -> t
         }
         started => started?,
     };
-    tokio::spawn(report(node.clone(), machine.number(), control.clone()));
-    let mut calls = control.endpoint(machine.number()).open();
-    let administered = node.clone();
-    tokio::spawn(async move {
-        while let Some(call) = calls.recv().await {
-            tokio::spawn(admin::serve(administered.clone(), call));
-        }
-    });
+    tokio::spawn(report(node.clone(), machine.number(), control));
     node::serve(node, &machine, &shared).await
 }
 

@@ -8,12 +8,12 @@ use squorum_types::service::{QueueInfo, ReceiveRequest};
 use squorum_types::{GroupId, QueueAttributes, QueueName, ShardId};
 
 use super::plan::{BacklogPlan, Case};
+use crate::client::front_end::{entry_with_body, poll};
+use crate::client::request;
 use crate::history::Tag;
 use crate::oracle::overtaking::{self, Overtaking};
 use crate::oracle::{Rule, Violation};
 use crate::queues::SHARDS;
-use crate::queues::call::Call;
-use crate::queues::client::standard_entry;
 use crate::queues::scale::admin::AdminRequest;
 use crate::queues::scale::operator::{Operator, Step, sleep_ms};
 
@@ -133,20 +133,14 @@ impl Workload {
         let first = self.last_tag.replace(self.last_tag.get() + count as u64) + 1;
         let tags = Vec::from_iter((first..).take(count).map(Tag));
         let entry = |tag: &Tag| {
-            let mut entry = standard_entry(*tag);
+            let number = tag.0.to_string();
+            let group = self.queue.attributes.is_fifo().then_some(number.as_str());
             // Omit the padding, because the whole backlog may be written as one log record.
-            entry.body = tag.0.to_string().into();
-            (entry.size_bytes, entry.group_id) = (entry.body.len(), tenant.to_owned());
-            if self.queue.attributes.is_fifo() {
-                (entry.group_id, entry.deduplication_id) = (tag.0.to_string(), tag.0.to_string());
-            }
+            let mut entry = entry_with_body(*tag, group, number.clone().into());
+            entry.group_id = group.unwrap_or(tenant).to_owned();
             entry
         };
-        let make = |respond| Call::Send {
-            queue: self.queue.name.clone(),
-            entries: tags.iter().map(entry).collect(),
-            respond,
-        };
+        let make = || request::send(self.queue.name.clone(), tags.iter().map(entry).collect());
         let is_sent = |results: &Vec<Result<_, _>>| results.iter().all(Result::is_ok);
         self.operator.call(machine, make, is_sent).await?;
         Ok(tags)
@@ -191,34 +185,16 @@ impl Workload {
     }
 
     async fn receive(&self, messages_max: usize, hidden_seconds: u32) -> Step<Vec<Tag>> {
-        let request = ReceiveRequest {
-            messages_max,
-            visibility_timeout_seconds: Some(hidden_seconds),
-            wait_time_seconds: Some(self.plan.wait_seconds),
-            attempt_id: String::new(),
-            interrupt: squorum_types::Interrupt::default(),
-        };
+        let request = poll(messages_max, self.plan.wait_seconds, Some(hidden_seconds));
         self.poll(&self.queue.name, request).await
     }
 
     async fn poll_empty(&self, queue: &QueueName) -> Step {
-        let request = ReceiveRequest {
-            messages_max: 1,
-            visibility_timeout_seconds: None,
-            wait_time_seconds: Some(0),
-            attempt_id: String::new(),
-            interrupt: squorum_types::Interrupt::default(),
-        };
-        self.poll(queue, request).await.map(drop)
+        self.poll(queue, poll(1, 0, None)).await.map(drop)
     }
 
     async fn poll(&self, queue: &QueueName, request: ReceiveRequest) -> Step<Vec<Tag>> {
-        let make = |respond| Call::Receive {
-            queue: queue.clone(),
-            request: request.clone(),
-            is_disconnected: false,
-            respond,
-        };
+        let make = || request::receive(queue.clone(), request.clone(), false);
         let messages = self.operator.call(self.gateway, make, |_| true).await?;
         let bodies = messages.iter().flat_map(|it| str::from_utf8(&it.body));
         Ok(bodies.flat_map(str::parse).map(Tag).collect())

@@ -3,9 +3,9 @@
 use squorum_types::{QueueAttributes, RedrivePolicy};
 
 use super::UNTIL_HEALED_MS;
+use crate::client::front_end::arn_of;
 use crate::machine::CrashKind;
 use crate::oracle::{Rule, Violation};
-use crate::queues::plan::arn_of;
 use crate::queues::scale::control::{Counted, Order};
 use crate::queues::scale::operator::{Operator, Step, sleep_ms};
 use crate::world::{DiskFaultKind, Fault};

@@ -4,22 +4,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use bytes::Bytes;
 use squorum_node::Gateway;
 use squorum_proto::schedule::Failure;
-use squorum_proto::topic::Notification;
 use squorum_schedules::{Payload, PreparedRun, Run, RunError, Targets};
-use squorum_topics::{Publication, Publish, Recipient, SubscriptionId, Topics};
-use squorum_types::MessageId;
-use squorum_types::service::{Authorized, QueueInfo, SendEntry};
+use squorum_topics::Topics;
+use squorum_types::service::Authorized;
 use tokio::time::sleep;
 
 use super::model::{Attempt, DEAD, QUEUES, SharedModel, identify};
 use crate::Trace;
-use crate::backups::queues::Queue;
+use crate::client::front_end::{Topic, arn_of, entry_with_body, publication, queue_name};
 use crate::environment::elapsed_ms;
-use crate::history::QueueNumber;
-use crate::queues::plan::arn_of;
+use crate::history::{QueueNumber, Tag};
 use crate::trace::event;
 
 pub(super) struct SimTargets {
@@ -64,18 +60,24 @@ impl SimTargets {
         }
         let mut queues = Vec::new();
         for queue in route {
-            let arn = arn_of(&Queue::new(QUEUES[*queue]).name);
+            let arn = arn_of(&queue_name(QUEUES[*queue]));
             queues.push(Authorized::new(self.gateway.recipient(&arn).await?));
         }
         let number = self.record(run);
         let body = format!("{} {number}", run.input());
         event!(self.trace, elapsed_ms(), "attempt for {route:?}: {body}");
+        // Every attempt has its own deduplication ID, because the execution ID would hide a repeated run.
+        let tag = Tag(number as u64);
         let payload = match <[_; 1]>::try_from(queues) {
             Ok([queue]) => {
-                let entry = entry(run, &queue, number, body.into());
+                let group = queue.attributes.is_fifo().then(|| run.arn.name());
+                let entry = entry_with_body(tag, group, body.into());
                 Payload::Send(run.arn.group.caller(), queue, entry)
             }
-            Err(queues) => Payload::Publish(Authorized::new(publish(queues, number, body.into()))),
+            Err(queues) => {
+                let publication = publication(tag.0, tag, None, body.into());
+                Payload::Publish(Topic::new(1).publish(publication, queues))
+            }
         };
         Ok(payload.into())
     }
@@ -94,54 +96,5 @@ impl SimTargets {
         model.attempts.push(attempt);
         model.count("retried runs", (run.attempt > 1).into());
         model.attempts.len() - 1
-    }
-}
-
-/// Every attempt has its own deduplication ID, because the execution ID would hide a repeated run.
-fn entry(run: &Run<'_>, queue: &QueueInfo, number: usize, body: Bytes) -> SendEntry {
-    let (group_id, deduplication_id) = match queue.attributes.is_fifo() {
-        true => (run.arn.name().to_owned(), number.to_string()),
-        false => Default::default(),
-    };
-    SendEntry {
-        body_md5: [1; 16],
-        attributes: Bytes::new(),
-        size_bytes: body.len(),
-        body,
-        delay_seconds: None,
-        deliver_at: None,
-        group_id,
-        deduplication_id,
-        deduplicates_by_content: false,
-        trace_header: String::new(),
-    }
-}
-
-fn publish(queues: Vec<Authorized<Arc<QueueInfo>>>, number: usize, message: Bytes) -> Publish {
-    let recipients = (1..).zip(queues).map(|(subscription, queue)| Recipient {
-        queue,
-        subscription: SubscriptionId([subscription; 16]),
-        is_raw: true,
-        cause: None,
-    });
-    let publication = Publication {
-        id: MessageId((number as u128).to_be_bytes()),
-        notification: Notification {
-            message,
-            ..Notification::default()
-        },
-        attributes: Bytes::new(),
-        group_id: String::new(),
-        deduplication_id: String::new(),
-        trace_header: String::new(),
-        deduplication_hash: None,
-        deliver_at: None,
-        recipients: recipients.collect(),
-    };
-    Publish {
-        topic_id: 1,
-        shard: None,
-        deduplication_key: 0,
-        publications: vec![publication],
     }
 }

@@ -6,13 +6,12 @@ use squorum_schedules::schedules::{self, Request};
 use squorum_schedules::{GroupArn, ScheduleArn, ScheduleError, groups};
 use squorum_topics::Topics;
 
-use super::Scheduler;
-use crate::backups::schedules::model::{
-    Life, MINUTE_MS, ROUTES, Reading, Revision, Timing, identify,
-};
+use super::model::{Life, MINUTE_MS, ROUTES, Reading, Revision, Timing, identify};
+use super::workload::Scheduler;
+use crate::client::front_end::caller;
+use crate::client::request::on_gateway;
 use crate::environment::elapsed_ms;
 use crate::oracle::Rule;
-use crate::queues::call::caller;
 
 /// The time for which a schedule that has ended recognizes the token that created it.
 const TOKEN_LIFETIME_MS: u64 = 5 * MINUTE_MS;
@@ -20,24 +19,23 @@ const TOKEN_LIFETIME_MS: u64 = 5 * MINUTE_MS;
 impl Scheduler {
     /// Repeats a request on random nodes until its outcome is known. Returns the result, which is `None`
     /// if the schedule or the group does not exist, and whether there was more than one attempt.
-    async fn request<T: 'static>(
+    async fn request<T: Send + 'static>(
         &mut self,
         what: String,
-        work: impl AsyncFnOnce(&Gateway) -> Result<T, ScheduleError> + Clone + 'static,
+        work: impl AsyncFnOnce(&Gateway) -> Result<T, ScheduleError> + Clone + Send + 'static,
     ) -> (Option<T>, bool) {
         let mut is_repeated = false;
         loop {
             let work = work.clone();
-            let nodes = self.client.cluster.endpoints.len() as u64;
-            self.client.node = self.client.random.below(nodes) as usize;
-            let result = self.client.valid_request(async move |gateway| {
+            self.client.switch_node();
+            let result = self.client.request(on_gateway(async move |gateway| {
                 // The front end does this before every action.
                 gateway.catch_up().await?;
                 match work(gateway).await {
                     Err(ScheduleError::Service(error)) => Err(error),
                     result => Ok(result),
                 }
-            });
+            }));
             let result = result.await;
             let outcome = result.as_ref().map(|it| it.as_ref().map(|_| ()));
             self.client.event(format_args!("{what}: {outcome:?}"));
@@ -310,7 +308,7 @@ impl Scheduler {
         &mut self,
         what: String,
         lives: &[usize],
-        delete: impl AsyncFnOnce(&Gateway) -> Result<(), ScheduleError> + Clone + 'static,
+        delete: impl AsyncFnOnce(&Gateway) -> Result<(), ScheduleError> + Clone + Send + 'static,
     ) {
         let began = self.model().tick();
         for life in lives {

@@ -11,8 +11,8 @@ use squorum_management::backup::{BackupError, RestorePlan, WrappedKey};
 use squorum_types::GroupId;
 
 use super::Client;
-use crate::backups::history::Backup;
 use crate::backups::keys::{Encryption, OLD_KEY};
+use crate::backups::record::Backup;
 use crate::machine::CrashKind;
 use crate::oracle::Rule;
 use crate::world::{DiskFaultKind, Fault};
@@ -25,21 +25,21 @@ enum Stop {
 
 impl Client {
     /// Returns once the backup has been restored, or `false` if the cluster wrongly rejects it.
-    pub(super) async fn restore(&mut self, backup: &Rc<Backup>) -> bool {
-        let first = Rc::clone(&self.history().backups[0]);
+    pub(crate) async fn restore(&mut self, backup: &Rc<Backup>) -> bool {
+        let first = Rc::clone(&self.record().backups[0]);
         if first.id != backup.id && self.random.once_in(4) {
             // The operator starts with the wrong backup, and notices before the last step.
             let is_loaded = self.load(&first).await.is_ok();
-            self.history().count("abandoned restores", is_loaded.into());
+            self.record().count("abandoned restores", is_loaded.into());
         }
         loop {
-            let Err(stop) = self.attempt(backup).await else {
+            let Err(stop) = self.try_restore(backup).await else {
                 return true;
             };
             if self.is_restored(backup).await {
                 return true;
             }
-            self.history().count("restarted restores", 1);
+            self.record().count("restarted restores", 1);
             if let Stop::Rejected(reason) = stop
                 && !self.resolve(backup, &reason)
             {
@@ -52,12 +52,12 @@ impl Client {
 
     /// Does what the operator would do about a rejection. Returns `false` if it is not justified.
     fn resolve(&self, backup: &Backup, reason: &str) -> bool {
-        let cluster = &self.cluster;
+        let cluster = &self.shared;
         let mut needed = backup.manifest.master_keys.iter();
         let names_key = needed.any(|name| name.starts_with(OLD_KEY) && reason.contains(name));
         if names_key && cluster.plan.encryption == Encryption::KeyFile {
             if !cluster.is_old_key_added.replace(true) {
-                self.history().count("restores rejected for a key", 1);
+                self.record().count("restores rejected for a key", 1);
                 let (crash_kind, down_ms) = (CrashKind::Kill, 0);
                 let restart = Fault::RestartAll {
                     crash_kind,
@@ -74,7 +74,7 @@ impl Client {
     async fn is_restored(&mut self, backup: &Backup) -> bool {
         loop {
             match self
-                .call(async |node| node.backups.restore_state().await)
+                .administer(async |node| node.backups.restore_state().await)
                 .await
             {
                 Some(Ok(state)) => return !state.is_in_progress() && state.backup == backup.id,
@@ -83,7 +83,7 @@ impl Client {
         }
     }
 
-    async fn attempt(&mut self, backup: &Rc<Backup>) -> Result<(), Stop> {
+    async fn try_restore(&mut self, backup: &Rc<Backup>) -> Result<(), Stop> {
         let number = self.load(backup).await?;
         // Give the workers a chance to act on the restored shards too early.
         self.pause(400).await;
@@ -171,22 +171,22 @@ impl Client {
     }
 
     /// Repeats a step until it succeeds or is rejected.
-    async fn step<T: 'static>(
+    async fn step<T: Send + 'static>(
         &mut self,
         what: &str,
-        step: impl AsyncFnOnce(Arc<ManagedNode>) -> Result<T, BackupError> + Clone + 'static,
+        step: impl AsyncFnOnce(Arc<ManagedNode>) -> Result<T, BackupError> + Clone + Send + 'static,
     ) -> Result<T, Stop> {
         self.maybe_inject(50);
         loop {
             let (mut other, is_repeated) = (self.fork(), self.random.once_in(4));
-            self.history().count("repeated steps", is_repeated.into());
+            self.record().count("repeated steps", is_repeated.into());
             let repeat = async {
                 if is_repeated {
                     other.pause(4).await;
-                    other.call(step.clone()).await;
+                    other.administer(step.clone()).await;
                 }
             };
-            let (result, ()) = futures::join!(self.call(step.clone()), repeat);
+            let (result, ()) = futures::join!(self.administer(step.clone()), repeat);
             let outcome = result.as_ref().map(|result| result.as_ref().map(|_| ()));
             self.event(format_args!("restore: {what}: {outcome:?}"));
             match result {

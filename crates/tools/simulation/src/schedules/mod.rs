@@ -8,11 +8,11 @@
 //! run, and the same checks apply to the queues of both clusters.
 
 mod checker;
-pub(super) mod model;
+mod model;
+mod requests;
 mod targets;
+mod workload;
 
-use std::cell::RefCell;
-use std::rc::Rc;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
@@ -20,20 +20,18 @@ use squorum_types::Random;
 
 use self::model::{FarStep, MINUTE_MS, Model, QUEUES, SharedModel, WallClock};
 use self::targets::SimTargets;
-use super::cluster::{Cluster, StartHook};
-use super::history::{History, Side};
-use super::plan::{DAY_MS, NAMES, Plan};
-use super::queues::Queue;
-use super::{add_stats, client};
+use crate::backups::cluster::{Clusters, StartHook};
+use crate::backups::plan::{DAY_MS, Plan};
+use crate::backups::queues::queue;
 use crate::{Report, Trace, runner};
 
 /// Runs the simulation for one seed.
 pub fn run(seed: u64, trace: Trace) -> Report {
     let mut random = Random::new(seed);
     let mut plan = Plan::new(&mut random);
-    plan.source.names = &NAMES[..3];
+    plan.source.nodes = 3;
     plan.source.later_ms = DAY_MS + random.below(MINUTE_MS);
-    plan.target.names = &NAMES[..plan.target.names.len().min(3)];
+    plan.target.nodes = plan.target.nodes.min(3);
     for cluster in [&mut plan.source, &mut plan.target] {
         cluster.fault_phase_ms = cluster.fault_phase_ms * 3 / 4;
     }
@@ -52,31 +50,21 @@ pub fn run(seed: u64, trace: Trace) -> Report {
         random.next_u64(),
     );
     let model = Arc::new(Mutex::new(model));
-    let history = Rc::new(RefCell::new(History::new(&plan)));
-    history.borrow_mut().queues = QUEUES.map(Queue::new).into();
+    let mut clusters = Clusters::new(QUEUES.map(queue).into(), trace.clone());
     let restores = seed % 4 == 3;
-    let mut run = |side, plan: &Plan| {
-        let cluster = Cluster::new(side, &Rc::new(plan.clone()), &history, &trace);
-        cluster
-            .on_start
-            .get_or_init(|| start_runner(&model, &trace));
-        let model = Arc::clone(&model);
-        cluster.run(&mut random, async move |client| {
-            client::schedules::run(client, model, restores).await;
-        })
+    let mut run = |clusters: &mut Clusters, plan: &Plan| {
+        let (on_start, model) = (start_runner(&model, &trace), Arc::clone(&model));
+        clusters.run(plan, Some(on_start), &mut random, async move |client| {
+            workload::run(client, model, restores).await;
+        });
     };
-    let mut runs = vec![run(Side::Source, &plan)];
-    if restores && runs[0].violation.is_none() && history.borrow().violations.is_empty() {
-        plan.target.later_ms = model.lock().begin_restore(runs[0].simulated_ms);
-        runs.push(run(Side::Target, &plan));
+    run(&mut clusters, &plan);
+    if restores && clusters.is_clean() {
+        plan.target.later_ms = model.lock().begin_restore(clusters.simulated_ms);
+        run(&mut clusters, &plan);
     }
-
-    let mut violations = Vec::from_iter(runs.iter().filter_map(|run| run.violation.clone()));
-    violations.append(&mut history.borrow_mut().violations);
-    let mut stats = Vec::from_iter(model.lock().stats.clone());
-    add_stats(&mut stats, &runs);
-    let simulated_ms = runs.iter().map(|run| run.simulated_ms).sum();
-    Report::new(seed, &trace, simulated_ms, violations, stats)
+    let violations = clusters.recorder.lock().violations.clone();
+    clusters.report(seed, violations, Vec::from_iter(model.lock().stats.clone()))
 }
 
 fn start_runner(model: &SharedModel, trace: &Trace) -> StartHook {

@@ -3,12 +3,13 @@
 use std::time::Duration;
 
 use squorum_management::backup::{PAUSE_DEFAULT, PAUSE_MAX};
-use tokio::task::spawn_local;
+use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use super::Client;
-use super::receiving::poll;
-use crate::backups::queues::{FAILING, FIRST_LATE, Queue, STANDARD};
+use crate::backups::queues::{FAILING, FIRST_LATE, STANDARD, queue};
+use crate::client::front_end::Topic;
+use crate::client::request;
 use crate::world::{DiskFaultKind, Fault, LinkFault};
 
 const LATE_QUEUES_MAX: usize = 4;
@@ -17,13 +18,13 @@ const LATE_TOPIC: u128 = 100;
 const ARRIVAL: Duration = Duration::from_millis(20);
 
 impl Client {
-    /// Returns the maximum pause to use for the next backup.
-    pub(super) async fn provoke(&mut self) -> Duration {
+    /// Returns the maximum pause to use for the next backup. Adds unfinished requests to `requests`.
+    pub(super) async fn provoke(&mut self, requests: &mut JoinSet<()>) -> Duration {
         if self.depose_leader().await {
             return PAUSE_MAX;
         }
         if self.random.once_in(2) {
-            self.start_transfers().await;
+            self.start_transfers(requests).await;
         }
         self.pick(&[PAUSE_DEFAULT, PAUSE_MAX])
     }
@@ -34,13 +35,13 @@ impl Client {
     /// second round can reveal that its snapshot is out of date. If the node led every shard, the
     /// elections spread the shards over several nodes for the next attempt.
     async fn depose_leader(&mut self) -> bool {
-        let leaders = self.cluster.shard_leaders.take();
+        let leaders = self.shared.shard_leaders.take();
         let is_spread = leaders.iter().any(|leader| *leader != leaders[0]);
         if leaders.is_empty() || self.random.once_in(if is_spread { 3 } else { 2 }) {
             return false;
         }
         let leader = self.pick(&leaders);
-        self.node = self.cluster.machine_numbers.borrow()[&leader];
+        self.node = self.shared.machine_numbers.borrow()[&leader];
         let for_ms = 600 + self.random.below(600);
         let (node, kind) = (self.node, LinkFault::Hold);
         self.inject(Fault::Isolate { node, kind, for_ms });
@@ -50,24 +51,28 @@ impl Client {
 
     /// Starts requests that write to an outbox. Slow syncs keep them in flight until the backup
     /// pauses the shards, so that the backup holds transfers that have not arrived.
-    async fn start_transfers(&mut self) {
+    async fn start_transfers(&mut self, requests: &mut JoinSet<()>) {
         // The shards have not heard of this queue. After the restore, they depend on the metadata
         // to accept a message for it.
         let number = self.history().queues.len();
-        let queue = Queue::new(&format!("late-{number}"));
-        let is_created = number < FIRST_LATE + LATE_QUEUES_MAX && self.create(&queue).await;
+        let queue = queue(&format!("late-{number}"));
+        let is_created = number < FIRST_LATE + LATE_QUEUES_MAX
+            && self.request(request::create(queue.clone())).await.is_some();
         // The second receive turns these messages into dead letters.
-        self.receive(FAILING, poll(10, 0, 0)).await;
+        self.poll(FAILING, 10, 0, 0).await;
         let kind = DiskFaultKind::Slow { sync_ms: 40 };
         self.inject(Fault::AllDisks { kind, for_ms: 100 });
         let mut consumer = self.fork();
-        spawn_local(async move { consumer.receive(FAILING, poll(10, 0, 0)).await });
+        requests.spawn_local(async move { drop(consumer.poll(FAILING, 10, 0, 0).await) });
         if is_created {
             self.history().queues.push(queue);
-            let topic = LATE_TOPIC + number as u128;
-            let message = self.message(&[STANDARD, number], Some(topic), "");
+            let (topic, message) = (Topic::new(LATE_TOPIC + number as u128), self.message(None));
             let mut publisher = self.fork();
-            spawn_local(async move { publisher.send(&message).await });
+            requests.spawn_local(async move {
+                publisher
+                    .publish(topic, &[STANDARD, number], &message)
+                    .await;
+            });
         }
         sleep(ARRIVAL).await;
     }

@@ -11,10 +11,11 @@ use squorum_backup::{
 use squorum_management::ManagedNode;
 use squorum_management::backup::{BackupError, ChunkPlace, ClusterSnapshot};
 use squorum_types::GroupId;
+use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use super::Client;
-use crate::backups::history::Backup;
+use crate::backups::record::Backup;
 use crate::oracle::Rule;
 
 const READ_ATTEMPTS_MAX: usize = 20;
@@ -25,35 +26,38 @@ type Chunks = Vec<(ChunkReference, Bytes)>;
 
 impl Client {
     /// Takes backups until the faults have been healed and at least one backup is complete.
-    pub(super) async fn take_backups(&mut self) {
+    pub(in crate::backups) async fn take_backups(&mut self) {
+        let mut requests = JoinSet::new();
         sleep(MARGIN).await;
-        while !self.cluster.is_healed.get() || self.history().backups.is_empty() {
+        while !self.shared.is_healed.get() || self.record().backups.is_empty() {
             self.pause(300).await;
-            let pause_max = self.provoke().await;
+            let pause_max = self.provoke(&mut requests).await;
             if self.take_backup(pause_max).await.is_none() {
-                self.history().count("failed backups", 1);
+                self.record().count("failed backups", 1);
                 self.back_off().await;
             }
         }
         sleep(MARGIN).await;
+        requests.join_all().await;
     }
 
-    pub(super) async fn take_backup(&mut self, pause_max: Duration) -> Option<()> {
+    pub(crate) async fn take_backup(&mut self, pause_max: Duration) -> Option<()> {
         self.maybe_inject(12);
-        let began = self.history().tick();
+        let began_ms = self.now_ms();
         let queues = self.history().queues.len();
-        let taken = self.call(async move |node| node.backups.capture_cluster(pause_max).await);
+        let taken =
+            self.administer(async move |node| node.backups.capture_cluster(pause_max).await);
         let taken = taken.await?;
-        let captured = self.history().tick();
+        let during = self.since(began_ms);
         let positions = taken.as_ref().map(|taken| &taken.groups);
-        self.event(format_args!("captured {began}..{captured}: {positions:?}"));
+        self.event(format_args!("captured since {began_ms}: {positions:?}"));
         let taken = taken.ok()?;
         let leaders = taken.groups.iter().skip(1).map(|(node, _)| *node);
-        self.cluster.shard_leaders.replace(leaders.collect());
+        self.shared.shard_leaders.replace(leaders.collect());
 
         let groups = self.read_groups(&taken).await;
         let snapshot = taken.snapshot;
-        self.call(async move |node| node.backups.release_cluster(snapshot).await)
+        self.administer(async move |node| node.backups.release_cluster(snapshot).await)
             .await;
         let groups = groups?;
         let verified = verify(&taken, &groups);
@@ -61,9 +65,8 @@ impl Client {
         let (manifest, outline) = verified.map_err(failed).ok()?;
         let contents = |chunks: Chunks| chunks.into_iter().map(|(_, it)| it).collect();
         self.add_backup(Backup {
-            id: format!("backup-{began}"),
-            began,
-            captured,
+            id: format!("backup-{began_ms}"),
+            during,
             queues,
             manifest,
             outline,
@@ -74,10 +77,10 @@ impl Client {
 
     fn add_backup(&self, backup: Backup) {
         self.event(format_args!("completed {}", backup.id));
-        let (outline, mut history) = (&backup.outline, self.history());
-        history.count("transfers in backups", backup.transfers());
-        history.count("move tasks in backups", outline.move_tasks.len() as u64);
-        history.backups.push(Rc::new(backup));
+        let (outline, mut record) = (&backup.outline, self.record());
+        record.count("transfers in backups", backup.transfers());
+        record.count("move tasks in backups", outline.move_tasks.len() as u64);
+        record.backups.push(Rc::new(backup));
     }
 
     async fn read_groups(&mut self, taken: &ClusterSnapshot) -> Option<Vec<Chunks>> {
@@ -106,14 +109,20 @@ impl Client {
         Some(groups)
     }
 
-    async fn read<T: 'static>(
+    async fn read<T: Send + 'static>(
         &mut self,
         place: ChunkPlace,
-        read: impl AsyncFnOnce(Arc<ManagedNode>, ChunkPlace) -> Result<T, BackupError> + Copy + 'static,
+        read: impl AsyncFnOnce(Arc<ManagedNode>, ChunkPlace) -> Result<T, BackupError>
+        + Copy
+        + Send
+        + 'static,
     ) -> Option<T> {
         for _ in 0..READ_ATTEMPTS_MAX {
             let place = place.clone();
-            match self.call(async move |node| read(node, place).await).await {
+            match self
+                .administer(async move |node| read(node, place).await)
+                .await
+            {
                 Some(Ok(value)) => return Some(value),
                 Some(Err(BackupError::Rejected(_) | BackupError::PlaintextSecrets)) => return None,
                 Some(Err(BackupError::Unavailable(_))) => self.back_off().await,

@@ -9,20 +9,19 @@ use squorum_proto::schedule::{Definition, Schedule, Target};
 use squorum_schedules::{ScheduleArn, format_utc};
 use squorum_types::Random;
 
-use crate::backups::history::Tick;
 use crate::environment::{EPOCH_MS, elapsed_ms};
 use crate::history::QueueNumber;
 
-pub(in crate::backups) const MINUTE_MS: u64 = 60_000;
-pub(in crate::backups) const HOUR_MS: u64 = 60 * MINUTE_MS;
+pub(super) const MINUTE_MS: u64 = 60_000;
+pub(super) const HOUR_MS: u64 = 60 * MINUTE_MS;
 /// Maximum difference between the cluster's wall clock and the clocks of its machines.
 pub(super) const SKEW_MS: u64 = 600;
 
-pub(in crate::backups) const QUEUES: [&str; 4] = ["runs", "runs.fifo", "copies", "dead"];
+pub(super) const QUEUES: [&str; 4] = ["runs", "runs.fifo", "copies", "dead"];
 pub(super) const FIFO: QueueNumber = 1;
 pub(super) const DEAD: QueueNumber = 3;
 /// The queues that a schedule can send to. Several queues are the subscribers of a topic.
-pub(in crate::backups) const ROUTES: [&[QueueNumber]; 4] = [&[0], &[FIFO], &[FIFO], &[0, 2]];
+pub(super) const ROUTES: [&[QueueNumber]; 4] = [&[0], &[FIFO], &[FIFO], &[0, 2]];
 
 /// The events that every campaign must include.
 const COUNTED: [&str; 21] = [
@@ -49,29 +48,32 @@ const COUNTED: [&str; 21] = [
     "runs repeated after a restore",
 ];
 
-pub(in crate::backups) type SharedModel = Arc<Mutex<Model>>;
+/// A position in the order of all events in both clusters.
+pub(super) type Tick = u64;
 
-pub(in crate::backups) struct Model {
+pub(super) type SharedModel = Arc<Mutex<Model>>;
+
+pub(super) struct Model {
     ticks: Tick,
     pub(super) random: Random,
-    pub(in crate::backups) clock: WallClock,
-    pub(in crate::backups) far_step: Option<FarStep>,
-    pub(in crate::backups) injects_failures: bool,
-    pub(in crate::backups) lives: Vec<Life>,
-    pub(in crate::backups) attempts: Vec<Attempt>,
+    pub(super) clock: WallClock,
+    pub(super) far_step: Option<FarStep>,
+    pub(super) injects_failures: bool,
+    pub(super) lives: Vec<Life>,
+    pub(super) attempts: Vec<Attempt>,
     /// The messages in the queues of the current cluster, in the order in which they were received.
     /// Each is identified by its position in `attempts`.
-    pub(in crate::backups) arrivals: Vec<(QueueNumber, usize)>,
+    pub(super) arrivals: Vec<(QueueNumber, usize)>,
     /// The arrivals in the cluster from which the current one was restored.
     pub(super) source_arrivals: Vec<(QueueNumber, usize)>,
     /// The interval that contains the moment of the backup.
-    pub(in crate::backups) backup: Range<Tick>,
+    pub(super) backup: Range<Tick>,
     pub(super) stats: BTreeMap<&'static str, u64>,
 }
 
 /// A step of all clocks by more than an hour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::backups) enum FarStep {
+pub(super) enum FarStep {
     Back,
     /// A step forward that is undone soon afterwards.
     Corrected,
@@ -82,50 +84,50 @@ pub(in crate::backups) enum FarStep {
 /// The time on the machines' clocks. After a step, a node may use an earlier reading for as long as it
 /// is partitioned, so the checks rely on the extremes of the offset.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::backups) struct WallClock {
-    pub(in crate::backups) later_ms: u64,
+pub(super) struct WallClock {
+    pub(super) later_ms: u64,
     later_ms_min: u64,
     later_ms_max: u64,
     /// Whether the clock has ever been more than an hour behind an earlier offset.
-    pub(in crate::backups) has_fallen_far: bool,
+    pub(super) has_fallen_far: bool,
 }
 
 /// One schedule from its creation to its deletion. A later life can have the same name.
 #[derive(Debug)]
-pub(in crate::backups) struct Life {
-    pub(in crate::backups) arn: ScheduleArn,
-    pub(in crate::backups) route: &'static [QueueNumber],
+pub(super) struct Life {
+    pub(super) arn: ScheduleArn,
+    pub(super) route: &'static [QueueNumber],
     /// The settings that never change.
-    pub(in crate::backups) template: Definition,
-    pub(in crate::backups) revisions: Vec<Revision>,
-    pub(in crate::backups) readings: Vec<Reading>,
+    pub(super) template: Definition,
+    pub(super) revisions: Vec<Revision>,
+    pub(super) readings: Vec<Reading>,
     /// Whether a client has begun to delete the schedule, or a restore may have lost it.
-    pub(in crate::backups) may_be_gone: bool,
-    pub(in crate::backups) delete_began: Option<Tick>,
+    pub(super) may_be_gone: bool,
+    pub(super) delete_began: Option<Tick>,
     /// Whether a create was repeated after a clock step had expired its token. Nothing is promised then.
-    pub(in crate::backups) has_expired_token: bool,
+    pub(super) has_expired_token: bool,
 }
 
 /// The definition that a create or an update has requested.
 #[derive(Clone, Debug)]
-pub(in crate::backups) struct Revision {
-    pub(in crate::backups) timing: Timing,
-    pub(in crate::backups) is_disabled: bool,
+pub(super) struct Revision {
+    pub(super) timing: Timing,
+    pub(super) is_disabled: bool,
     /// The latest revision that chose a new first run. Later revisions continue its sequence of runs.
-    pub(in crate::backups) origin: usize,
+    pub(super) origin: usize,
     /// Whether the request may have gone back to times that have already run, which is allowed only
     /// after the clock has stepped back by more than an hour.
-    pub(in crate::backups) may_rewind: bool,
+    pub(super) may_rewind: bool,
     /// The bounds of the wall clock during the request.
-    pub(in crate::backups) wall_ms: Range<u64>,
-    pub(in crate::backups) acknowledged: Option<Tick>,
+    pub(super) wall_ms: Range<u64>,
+    pub(super) acknowledged: Option<Tick>,
     /// The time at which a later update or a delete succeeded.
-    pub(in crate::backups) ended: Option<Tick>,
+    pub(super) ended: Option<Tick>,
 }
 
 /// The scheduled times of an expression, computed independently of the code under test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::backups) enum Timing {
+pub(super) enum Timing {
     At(u64),
     /// Every minute from a start date.
     Rate(u64),
@@ -137,18 +139,18 @@ pub(in crate::backups) enum Timing {
 
 /// The result of reading a schedule.
 #[derive(Clone, Debug)]
-pub(in crate::backups) struct Reading {
-    pub(in crate::backups) during: Range<Tick>,
+pub(super) struct Reading {
+    pub(super) during: Range<Tick>,
     /// The revision and the state, or `None` if the schedule did not exist.
-    pub(in crate::backups) found: Option<(usize, Schedule)>,
+    pub(super) found: Option<(usize, Schedule)>,
 }
 
 /// A message that has been built for a run. It may or may not have been committed.
 #[derive(Clone, Debug)]
-pub(in crate::backups) struct Attempt {
+pub(super) struct Attempt {
     pub(super) life: usize,
     pub(super) revision: usize,
-    pub(in crate::backups) scheduled_at_ms: u64,
+    pub(super) scheduled_at_ms: u64,
     pub(super) execution_id: String,
     /// The time at which the message was complete, which precedes its commit.
     pub(super) built: Tick,
@@ -173,18 +175,18 @@ impl Model {
         }
     }
 
-    pub(in crate::backups) fn tick(&mut self) -> Tick {
+    pub(super) fn tick(&mut self) -> Tick {
         self.ticks += 1;
         self.ticks
     }
 
-    pub(in crate::backups) fn count(&mut self, name: &str, events: u64) {
+    pub(super) fn count(&mut self, name: &str, events: u64) {
         let count = self.stats.get_mut(name);
         *count.expect("the event should be listed in `COUNTED`") += events;
     }
 
     /// Steps the wall clock. A request that is in progress may read it right after the step.
-    pub(in crate::backups) fn step_clock(&mut self, by_ms: i64) {
+    pub(super) fn step_clock(&mut self, by_ms: i64) {
         self.clock.step(by_ms);
         let earliest_ms = self.clock.bounds_ms().start;
         let revisions = self.lives.iter_mut().flat_map(|it| &mut it.revisions);
@@ -229,11 +231,11 @@ impl WallClock {
         self.has_fallen_far |= self.later_ms_max - self.later_ms > HOUR_MS;
     }
 
-    pub(in crate::backups) fn now_ms(&self) -> u64 {
+    pub(super) fn now_ms(&self) -> u64 {
         EPOCH_MS + self.later_ms + elapsed_ms()
     }
 
-    pub(in crate::backups) fn bounds_ms(&self) -> Range<u64> {
+    pub(super) fn bounds_ms(&self) -> Range<u64> {
         let base_ms = EPOCH_MS + elapsed_ms();
         base_ms + self.later_ms_min - SKEW_MS..base_ms + self.later_ms_max + SKEW_MS
     }
@@ -241,7 +243,7 @@ impl WallClock {
 
 impl Life {
     /// Returns the definition of a revision. Its input starts with the numbers of the life and the revision.
-    pub(in crate::backups) fn definition(&self, life: usize, revision: usize) -> Definition {
+    pub(super) fn definition(&self, life: usize, revision: usize) -> Definition {
         let Revision {
             timing,
             is_disabled,
@@ -279,7 +281,7 @@ impl Life {
 }
 
 /// Returns the life and the revision that a target belongs to.
-pub(in crate::backups) fn identify(target: &Target) -> (usize, usize) {
+pub(super) fn identify(target: &Target) -> (usize, usize) {
     let mut numbers = target.input().split(' ').map(str::parse);
     let mut next = || numbers.next().and_then(Result::ok);
     next()
@@ -298,12 +300,12 @@ impl Timing {
         })
     }
 
-    pub(in crate::backups) fn is_recurring(self) -> bool {
+    pub(super) fn is_recurring(self) -> bool {
         !matches!(self, Timing::At(_))
     }
 
     /// Returns `false` if `at_ms` is known not to be a scheduled time.
-    pub(in crate::backups) fn allows(self, at_ms: u64) -> bool {
+    pub(super) fn allows(self, at_ms: u64) -> bool {
         self.sequence_ms().is_none_or(|(first_ms, interval_ms)| {
             at_ms >= first_ms && (at_ms - first_ms).is_multiple_of(interval_ms)
         })

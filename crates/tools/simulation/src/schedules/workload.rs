@@ -1,7 +1,5 @@
 //! The workload of the `schedules` layer, which is the same in both clusters.
 
-mod requests;
-
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,19 +8,16 @@ use futures::future::join_all;
 use parking_lot::MutexGuard;
 use squorum_schedules::{GroupArn, ScheduleArn};
 use squorum_types::MessageId;
-use squorum_types::service::Messages;
 use tokio::time::sleep;
 
-use super::Client;
-use super::receiving::{confirm, poll};
-use super::target::are_empty;
-use crate::backups::history::Side;
-use crate::backups::schedules::model::{
-    Attempt, FarStep, HOUR_MS, MINUTE_MS, Model, QUEUES, SharedModel,
-};
+use super::model::{Attempt, FarStep, HOUR_MS, MINUTE_MS, Model, QUEUES, SharedModel};
+use crate::backups::Client;
+use crate::backups::plan::Side;
+use crate::client::front_end::caller;
+use crate::client::front_end::poll;
+use crate::client::request;
 use crate::environment::elapsed_ms;
 use crate::oracle::Rule;
-use crate::queues::call::caller;
 
 /// Number of clients that work on schedules concurrently. Each schedule belongs to one of them.
 const OWNERS: usize = 5;
@@ -35,27 +30,24 @@ const STEP_WAIT_MS: u64 = 5 * MINUTE_MS;
 /// A missing message is considered lost once the queues have been empty for this long.
 const EMPTY_MS: u64 = 8_000;
 
-struct Scheduler {
-    client: Client,
+pub(super) struct Scheduler {
+    pub(super) client: Client,
     model: SharedModel,
     began_ms: u64,
     /// Number of lives that began in the cluster from which this one was restored.
     restored: usize,
 }
 
-pub(in crate::backups) async fn run(mut client: Client, model: SharedModel, takes_backup: bool) {
-    let is_source = client.cluster.side == Side::Source;
+pub(super) async fn run(mut client: Client, model: SharedModel, takes_backup: bool) {
+    let is_source = client.shared.side == Side::Source;
     if is_source {
-        let queues = client.history().queues.clone();
-        for queue in &queues {
-            while !client.create(queue).await {}
-        }
+        client.create_queues().await;
     }
     client.wait_for_encryption().await;
-    client.cluster.is_ready.set(true);
+    client.shared.is_ready.set(true);
     model.lock().injects_failures = true;
     if !is_source {
-        let backup = client.history().backups[0].clone();
+        let backup = client.record().backups[0].clone();
         if !client.restore(&backup).await {
             return;
         }
@@ -96,12 +88,12 @@ impl Scheduler {
         }
     }
 
-    fn model(&self) -> MutexGuard<'_, Model> {
+    pub(super) fn model(&self) -> MutexGuard<'_, Model> {
         self.model.lock()
     }
 
     fn is_working(&self) -> bool {
-        !self.client.cluster.is_healed.get() || elapsed_ms() < self.began_ms + WORK_MS_MIN
+        !self.client.shared.is_healed.get() || elapsed_ms() < self.began_ms + WORK_MS_MIN
     }
 
     /// Creates and changes schedules, including those that a restore may have brought back.
@@ -160,7 +152,7 @@ impl Scheduler {
 
     /// Steps the clocks of all machines, because runs are at least a minute apart.
     async fn step_clocks(mut self) {
-        let is_source = self.client.cluster.side == Side::Source;
+        let is_source = self.client.shared.side == Side::Source;
         let mut far_step = self.model().far_step.filter(|_| is_source);
         while self.is_working() {
             self.client.pause(1_200).await;
@@ -198,7 +190,7 @@ impl Scheduler {
             "steps over an hour",
             (by_ms.unsigned_abs() > HOUR_MS).into(),
         );
-        for clock in self.client.cluster.clocks.borrow().iter() {
+        for clock in self.client.shared.clocks.borrow().iter() {
             clock.start_later(model.clock.later_ms);
         }
     }
@@ -226,7 +218,7 @@ impl Scheduler {
 
     async fn take_backup(&mut self) {
         self.client
-            .pause(self.client.cluster.own_plan().fault_phase_ms)
+            .pause(self.client.shared.own_plan().fault_phase_ms)
             .await;
         loop {
             let began = self.model().tick();
@@ -271,7 +263,7 @@ impl Scheduler {
                 while self.consume(queue, &mut seen).await {}
             }
             self.client.pause(200).await;
-            if are_empty(&mut self.client, QUEUES.len()).await {
+            if self.client.are_empty(QUEUES.len()).await {
                 let since_ms = *empty_since_ms.get_or_insert(elapsed_ms());
                 let violations = self.model().check();
                 if violations.is_empty() || elapsed_ms() > since_ms + EMPTY_MS {
@@ -287,14 +279,10 @@ impl Scheduler {
 
     /// Receives and deletes some messages. Returns `false` if there were none.
     async fn consume(&mut self, queue: usize, seen: &mut BTreeSet<(usize, MessageId)>) -> bool {
-        let messages = self.client.on_queue(queue, async |gateway, queue| {
-            gateway
-                .receive(&caller(), queue, poll(10, 0, 1))
-                .await
-                .map(confirm)
-        });
+        let name = self.client.queue_name(queue);
+        let receive = request::receive(name.clone(), poll(10, 0, Some(1)), false);
         let mut handles = Vec::new();
-        for message in messages.await.unwrap_or_default() {
+        for message in self.client.request(receive).await.unwrap_or_default() {
             let body = String::from_utf8_lossy(&message.body);
             self.client
                 .event(format_args!("received from queue {queue}: {body}"));
@@ -309,9 +297,7 @@ impl Scheduler {
         if handles.is_empty() {
             return false;
         }
-        let deleted = self.client.on_queue(queue, async |gateway, queue| {
-            gateway.delete(&caller(), queue, handles).await
-        });
+        let deleted = self.client.request(request::delete(name, handles));
         deleted.await.is_some()
     }
 }

@@ -27,7 +27,7 @@ struct Subject<'a> {
 
 impl Model {
     /// Returns the first violation of each schedule.
-    pub(in crate::backups) fn check(&self) -> Vec<(Rule, String)> {
+    pub(super) fn check(&self) -> Vec<(Rule, String)> {
         let lives = self.lives.iter().enumerate();
         let failed = lives
             .filter(|it| !it.1.has_expired_token)
@@ -46,7 +46,7 @@ impl Model {
     }
 
     /// Adds the runs of the current cluster to the statistics.
-    pub(in crate::backups) fn count_runs(&mut self) {
+    pub(super) fn count_runs(&mut self) {
         let mut events = Vec::new();
         for (number, life) in self.lives.iter().enumerate() {
             let earlier = self.of_life(&self.source_arrivals, number);
