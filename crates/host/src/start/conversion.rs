@@ -5,7 +5,7 @@
 //!    runs a cluster below that level.
 //! 2. [`convert_metadata`] raises the metadata group to that level, and then stores a replication
 //!    factor.
-//! 3. The leader of each shard raises it. See [`LevelUpgrader`](crate::workers::LevelUpgrader).
+//! 3. The leader of each shard raises it. See `workers::level_upgrader`.
 //!
 //! Every step can be repeated, and by any member. Data that needs no conversion skips all of them.
 

@@ -3,7 +3,7 @@
 //! To add a task, write an async function that takes the node, and list it in [`spawn_all`]. It is
 //! cancelled when the node stops, and [`squorum_cluster::tasks`] explains how it reports errors.
 //!
-//! Every node runs every task, so a task for a leader must check its role. Leadership can change at
+//! Tasks run on every node, so a task for a leader must check its role. Leadership can change at
 //! any time, so such a task must also tolerate repeating work that another node has started.
 
 mod checkpointer;

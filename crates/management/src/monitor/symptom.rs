@@ -1,4 +1,4 @@
-//! What the monitor has observed about a queue. The admin API explains each symptom as a problem.
+//! The symptoms that the monitor observes in a queue. The admin API explains each symptom as a problem.
 
 use squorum_proto::gateway::QueueProblem;
 pub use squorum_proto::gateway::queue_problem::Symptom;

@@ -76,10 +76,7 @@ impl Address {
 
 impl fmt::Display for Address {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let scheme = match self.is_encrypted {
-            true => "https",
-            false => "http",
-        };
+        let scheme = if self.is_encrypted { "https" } else { "http" };
         write!(f, "{scheme}://{}", self.authority())
     }
 }

@@ -46,7 +46,7 @@ struct Decrypted {
     corruption: Option<DecryptError>,
 }
 
-/// What a receive found in one partition.
+/// The result of a receive from one partition.
 pub(super) enum Found {
     /// Dropping the delivery without confirming it undoes the receive.
     Messages(Delivery),

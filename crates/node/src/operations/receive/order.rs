@@ -50,7 +50,7 @@ pub(in crate::operations) enum Distance {
     Local,
     /// Another node is the leader of the shard.
     Remote,
-    /// The shard has no known leader.
+    /// A request would probably have to wait for an election.
     Leaderless,
 }
 

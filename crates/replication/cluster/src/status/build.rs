@@ -61,8 +61,8 @@ pub fn cluster_status(input: &StatusInput<'_>) -> ClusterStatus {
     status
 }
 
-/// Returns `true` if the cluster is healthy. Warnings about the cluster's size and seeds are
-/// ignored, because they may never go away.
+/// Returns `true` if the members and groups are healthy. The findings that only [`cluster_status`]
+/// adds are ignored, because they may never go away.
 pub(crate) fn is_stable(input: &StatusInput<'_>) -> bool {
     operational_status(input).health == ClusterHealth::Healthy
 }

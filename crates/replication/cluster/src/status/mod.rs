@@ -1,7 +1,7 @@
 //! Computes the cluster status that `GET /status` returns and `squorum status` displays.
 //!
-//! The status is a pure function of the members' latest reports, as seen by one node. The
-//! [`findings`] module detects problems, and [`FindingKind`] lists and documents them.
+//! The status is a pure function of the members' latest reports, as seen by one node.
+//! [`FindingKind`] lists the findings, and the other modules here detect them by subject.
 
 mod build;
 mod damage;

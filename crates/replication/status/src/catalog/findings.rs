@@ -1,4 +1,8 @@
 //! The catalog of status findings. `docs/reference/findings.md` is generated from it.
+//!
+//! To add a finding, add its entry here, run `make reference`, and return it from the code that has
+//! the facts. That is `squorum_cluster::status` for anything that members report to each other,
+//! `squorum_management::observe` for the metadata, and `AdminState::status` for this node's ports.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

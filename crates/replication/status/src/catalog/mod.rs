@@ -1,4 +1,4 @@
-//! The catalog of everything that Squorum reports as trouble.
+//! The catalog of the findings and the problems that Squorum reports.
 //!
 //! A *finding* concerns the cluster or a node, and is part of the status. A *problem* concerns a
 //! queue, a subscription or a schedule group, and never makes the cluster unhealthy.

@@ -27,9 +27,10 @@ pub(super) const FIRST_LATE: QueueNumber = 11;
 
 /// Returns a queue with a short visibility timeout, whose type follows from its name.
 pub(crate) fn queue(name: &str) -> QueuePlan {
-    let mut attributes = match name.ends_with(".fifo") {
-        true => QueueAttributes::fifo(),
-        false => QueueAttributes::standard(),
+    let mut attributes = if name.ends_with(".fifo") {
+        QueueAttributes::fifo()
+    } else {
+        QueueAttributes::standard()
     };
     attributes.visibility_timeout_seconds = 1;
     QueuePlan::new(name, attributes)

@@ -114,13 +114,11 @@ impl<Layer> Client<Layer> {
 
     /// Deletes messages of one queue.
     pub(crate) async fn delete(&mut self, messages: &[Received]) -> Vec<ChangeOutcome> {
-        match messages.is_empty() {
-            true => Vec::new(),
-            false => {
-                self.change(messages, Change::Delete, self.deletion(messages))
-                    .await
-            }
+        if messages.is_empty() {
+            return Vec::new();
         }
+        self.change(messages, Change::Delete, self.deletion(messages))
+            .await
     }
 
     /// Returns the request that deletes at least one message of one queue.

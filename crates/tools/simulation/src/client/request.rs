@@ -57,11 +57,11 @@ pub(crate) fn on_queue<T: Send + 'static>(
 
 /// Refuses a request during a restore, as the front end does.
 fn serving(node: &ManagedNode) -> Result<&Gateway, ServiceError> {
-    let reason = "the cluster is being restored";
-    match node.gateway().is_being_restored() {
-        true => Err(ServiceError::Unavailable { reason }),
-        false => Ok(node.gateway()),
+    if node.gateway().is_being_restored() {
+        let reason = "the cluster is being restored";
+        return Err(ServiceError::Unavailable { reason });
     }
+    Ok(node.gateway())
 }
 
 pub(crate) fn create(queue: QueuePlan) -> ServiceRequest<()> {

@@ -134,10 +134,11 @@ impl Restore {
             first_deliveries.entry((it.queue, it.tag)).or_insert(it);
         }
         let mut last = BTreeMap::new();
-        let overtakes = |later: &Received, earlier: &Received| match later.call == earlier.call {
-            true => later.position_in_response < earlier.position_in_response,
-            // The responses to overlapping calls can arrive in any order.
-            false => later.interval.ended_ms < earlier.interval.began_ms,
+        // The responses to overlapping calls can arrive in any order.
+        let overtakes = |later: &Received, earlier: &Received| {
+            let is_ahead = later.position_in_response < earlier.position_in_response;
+            (later.call == earlier.call && is_ahead)
+                || later.interval.ended_ms < earlier.interval.began_ms
         };
         let violations = first_deliveries.into_values().filter_map(|later| {
             let earlier = last.insert((later.queue, &later.group), later)?;

@@ -29,7 +29,7 @@ const STANDBY_INTERVAL: Duration = Duration::from_millis(200);
 /// Maximum time that a short poll spends skipping unreadable messages.
 const SKIP_TIME: Duration = Duration::from_secs(1);
 
-/// What the client has asked for.
+/// The parameters of the client's request.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Goal {
     pub(super) messages_max: u32,
@@ -39,7 +39,7 @@ pub(super) struct Goal {
     pub(super) wait_until: Option<Instant>,
 }
 
-/// What this node currently knows, without asking another node. The planner reads only the values
+/// The facts that this node knows without asking another node. The planner reads only the values
 /// that it needs, because most of them take a lock.
 pub(super) trait Observations {
     fn now(&self) -> Instant;
@@ -47,7 +47,7 @@ pub(super) trait Observations {
     fn request_deadline(&self) -> Instant;
     /// Returns `true` if the node is shutting down, or if other clients need the poll's connection.
     fn must_end(&self) -> bool;
-    /// Returns `true` if the node is in standby, in which its indexes are not updated.
+    /// Returns `true` if other files have filled the disk, so that the indexes are not updated.
     fn is_standby(&self) -> bool;
     /// Returns `false` if a leader has recently had a message that the local indexes did not show.
     fn trusts_indexes(&self) -> bool;
@@ -75,7 +75,8 @@ pub(super) enum Step {
     Replay,
     /// Take the queue's next turn, which determines the order of the partitions.
     TakeTurn,
-    /// Receive from one partition. If another node leads it, this asks that node.
+    /// Receive from one partition. If another node leads it, this asks that node. If this node
+    /// does, its own index is exact, and nothing is proposed unless that shows a message.
     Ask(Ask),
     /// Ask the leaders of these partitions, all at once, which of them are empty. Concurrent
     /// receives would also take one round trip, but could take more messages than the client wants.
@@ -137,8 +138,8 @@ enum Phase {
     AskLeaders,
     /// Waits on the local indexes until the wait time ends.
     LongWait,
-    /// Asks every leader, so that an empty response never depends on a local index. If a partition
-    /// has no leader, this waits for one.
+    /// Asks every available leader before an empty response, unless the queue is at its in-flight
+    /// limit. If a partition has no leader, this waits for one.
     AskAll,
     StandbyPause,
     Fill,
@@ -239,7 +240,7 @@ impl Planner {
             // A long poll.
             TakeTurn | Verify(_) if seen.trusts_indexes() => AskShown,
             AskShown => FirstWait,
-            TakeTurn | Verify(_) | FirstWait if are_far_and_empty(&self.awake(seen)) => {
+            TakeTurn | Verify(_) | FirstWait if are_far_and_empty(&self.not_dormant(seen)) => {
                 CountLeaders
             }
             TakeTurn | Verify(_) | FirstWait | CountLeaders => AskLeaders,
@@ -277,7 +278,7 @@ impl Planner {
             }
             Phase::CountLeaders => {
                 let until = wait_until().min(seen.request_deadline());
-                Activity::Watch(Watch::new(until, self.awake(seen)))
+                Activity::Watch(Watch::new(until, self.not_dormant(seen)))
             }
             Phase::AskLeaders => {
                 let purpose = match self.first_wait_until.take() {
@@ -285,7 +286,7 @@ impl Planner {
                     None => Purpose::Poll,
                 };
                 let empty = std::mem::take(&mut self.empty);
-                Activity::Sweep(Sweep::new(purpose, self.awake(seen)).without(&empty))
+                Activity::Sweep(Sweep::new(purpose, self.not_dormant(seen)).without(&empty))
             }
             Phase::LongWait => Activity::Watch(Watch::new(wait_until(), Vec::new())),
             Phase::AskAll => {
@@ -309,7 +310,7 @@ impl Planner {
     }
 
     /// Returns the partitions whose leaders a long poll asks before it waits.
-    fn awake(&self, seen: &impl Observations) -> Vec<PartitionId> {
+    fn not_dormant(&self, seen: &impl Observations) -> Vec<PartitionId> {
         let partitions = self.partitions().iter().copied();
         // While a shard has no leader, sends go to the inactive partitions.
         let is_stable = partitions.clone().all(|it| seen.has_leader(it));

@@ -1,7 +1,7 @@
 //! Asks partitions one after another, until one of them has messages.
 //!
-//! A partition that fails is skipped, and the sweep fails only if no partition has reported that it
-//! is empty. Partitions without a leader come last, because asking them waits for an election.
+//! A partition that fails is skipped, and the sweep fails only if all of them do. Partitions
+//! without a leader come last, because asking them waits for an election.
 
 use std::collections::VecDeque;
 
@@ -33,7 +33,7 @@ pub(super) struct Sweep {
     pending: VecDeque<PartitionId>,
     leaderless: VecDeque<PartitionId>,
     stage: Stage,
-    /// Whether at least one partition has reported that it is empty.
+    /// Whether at least one partition has had no messages for this poll, without failing.
     has_empty: bool,
     has_unavailable: bool,
     failure: Option<ServiceError>,

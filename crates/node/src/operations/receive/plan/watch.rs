@@ -30,7 +30,7 @@ enum Stage {
     Waiting,
     /// Asks the partition that woke the poll.
     Woken(Sweep),
-    /// Asks every partition, because the poll was not registered while it backed off.
+    /// Asks every partition that shows messages, because the poll was not registered while it backed off.
     Rechecking(Sweep),
 }
 

@@ -36,9 +36,10 @@ fn any_receive(client: &mut Client) -> Receive {
     let is_healed = client.is_healed();
     let random = &mut client.random;
     let queue = random.below(client.shared.plan.queues.len() as u64) as usize;
-    let (messages_max, wait_seconds) = match is_healed {
-        true => (10, random.below(2)),
-        false => (1 + random.below(10), random.below(WAIT_SECONDS_MAX + 1)),
+    let (messages_max, wait_seconds) = if is_healed {
+        (10, random.below(2))
+    } else {
+        (1 + random.below(10), random.below(WAIT_SECONDS_MAX + 1))
     };
     let hidden_seconds = random
         .once_in(3)
