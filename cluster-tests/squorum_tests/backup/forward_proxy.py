@@ -6,6 +6,7 @@ import select
 import socket
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from http.client import HTTPConnection
 from urllib.parse import urlsplit
 
 from squorum_tests.machines.http_server import QuietHandler, serving
@@ -26,8 +27,8 @@ def forward_proxy(*ports: int) -> Iterator[Proxy]:
     proxy = Proxy()
 
     class Handler(QuietHandler):
-        # The rest of a request must stay in the socket, from which it is relayed.
-        rbufsize = 0
+        protocol_version = "HTTP/1.1"
+        disable_nagle_algorithm = True
 
         def forward(self) -> None:
             is_tunnel = self.command == "CONNECT"
@@ -37,15 +38,22 @@ def forward_proxy(*ports: int) -> Iterator[Proxy]:
             if url.port is None or url.port not in ports:
                 return self.send_error(403)
             proxy.requests.append((self.command, url.port))
-            with socket.create_connection(("127.0.0.1", url.port)) as server:
-                if is_tunnel:
+            if is_tunnel:
+                with socket.create_connection(("127.0.0.1", url.port)) as server:
                     self.send_response(200)
                     self.end_headers()
-                else:
-                    lines = [f"{self.command} {url.path}?{url.query} HTTP/1.1"]
-                    lines += [f"{name}: {value}" for name, value in self.headers.items()]
-                    server.sendall("\r\n".join([*lines, "", ""]).encode())
-                relay(self.connection, server)
+                    self.close_connection = True
+                    return relay(self.connection, server)
+            self.pass_on(url.port, f"{url.path}?{url.query}")
+
+        def pass_on(self, port: int, target: str) -> None:
+            """Forwards one request. The client may send more on the same connection."""
+            body = self.rfile.read(int(self.headers["Content-Length"] or 0))
+            with contextlib.closing(HTTPConnection("127.0.0.1", port)) as server:
+                server.request(self.command, target, body, dict(self.headers))
+                response = server.getresponse()
+                headers = [it for it in response.getheaders() if it[0].lower() != "content-length"]
+                self.reply(response.status, headers, response.read())
 
         do_CONNECT = do_GET = do_PUT = do_POST = do_DELETE = forward
 

@@ -2,6 +2,7 @@
 
 import hashlib
 import json
+import shutil
 
 import pytest
 
@@ -62,3 +63,16 @@ def test_the_token_is_not_sent_to_a_general_endpoint(bucket, portal):
     bucket.environment["AWS_ENDPOINT_URL"], tokens = portal
     assert "refusing to send the single sign-on token" in bucket.fail("list")
     assert tokens == []
+
+
+def test_a_missing_token_leads_to_the_login_command(bucket, portal):
+    bucket.environment["AWS_ENDPOINT_URL_SSO"], _ = portal
+    shutil.rmtree(bucket.home / ".aws/sso")
+    assert "run `aws sso login`" in bucket.fail("list")
+
+
+def test_a_mistyped_profile_is_not_replaced_by_the_credentials_of_the_container(bucket, portal):
+    bucket.environment["AWS_CONTAINER_CREDENTIALS_FULL_URI"], requests = portal
+    bucket.environment["AWS_PROFILE"] = "missing"
+    assert "the profile missing is in neither" in bucket.fail("list")
+    assert requests == []

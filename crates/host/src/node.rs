@@ -3,24 +3,21 @@
 use std::fmt;
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock, Weak};
-
-use squorum_cluster::tasks::Tasks;
-use squorum_cluster::{ClusterPeers, ClusterView, Disk, MembershipWatch};
-use squorum_node::replicas::GroupParts;
-use squorum_node::{CheckpointOptions, Departure, Management, Subsystems};
 use std::time::Duration;
 
 use futures::stream::BoxStream;
+use squorum_cluster::tasks::Tasks;
+use squorum_cluster::{ClusterPeers, ClusterView, Disk, MembershipWatch};
 use squorum_consensus::RaftTransport;
 use squorum_identities::{AccessState, Identities};
 use squorum_log::Log;
 use squorum_node::operations::Gateway;
 use squorum_node::options::RebalanceOptions;
+use squorum_node::replicas::GroupParts;
+use squorum_node::{CheckpointOptions, Departure, Management, Subsystems};
 use squorum_peer::{BoxedIo, Dialer, PeerTls};
 use squorum_store::StateStore;
 use squorum_types::{Clock, Entropy, FEATURE_LEVEL_MIN, GroupId, NodeId};
-
-use crate::workers::{Successors, transfer_all_leaderships};
 
 const SHARD_LEVEL_POLL_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -148,15 +145,6 @@ impl Node {
             }
             membership.changed().await;
         }
-    }
-
-    /// Completes all waiting long polls and transfers leadership of every group to another member.
-    /// The node continues to serve requests.
-    ///
-    /// Call this before [`shutdown`](Self::shutdown).
-    pub async fn transfer_leadership(&self) {
-        self.gateway.drain();
-        transfer_all_leaderships(self, Successors::Any).await;
     }
 
     /// Settles the open receives. Then stops the background tasks, the shards, and finally the

@@ -25,26 +25,22 @@ use squorum_host::{Node, NodeParts};
 use squorum_node::{NodeError, NodeOptions};
 use tokio::sync::watch;
 
-pub use self::administration::Administration;
-pub use self::administration::ScrubOverview;
 pub use self::administration::{
-    AdministrationError, ClusterKeyInfo, ExposureReport, KeyOverview, KmsKeyUse, MessageScan,
-    NeededKmsKeys, NodeKeys, Secret, UpgradeError, certificate_finding,
+    Administration, AdministrationError, Assumptions, ClusterKeyInfo, ExposureReport,
+    FewerReplicas, KeyOverview, KmsKeyUse, MessageScan, NeededKmsKeys, NodeKeys, PlacementError,
+    RebalanceForecast, RecoveryError, ScrubOverview, Secret, Shortcoming, StopAnswer, StopDecision,
+    StopMode, UpgradeError, certificate_finding,
 };
-pub use self::administration::{Assumptions, PlacementError, RebalanceForecast, RecoveryError};
-pub use self::administration::{FewerReplicas, Shortcoming, StopAnswer, StopDecision, StopMode};
 pub use self::backup::Backups;
 pub use self::inspection::{
     DeadLetterSource, GroupOverview, GroupPosition, GroupsOverview, IdStart, Inspector,
     MessageAddress, PartitionPlacement, Selection, SelectionResults, TextSearch,
 };
-pub use self::monitor::Monitor;
-pub use self::monitor::{QueueMessages, QueueOverview, QueuesOverview};
-pub use self::observe::Observer;
+pub use self::monitor::{Monitor, QueueMessages, QueueOverview, QueuesOverview};
 pub use self::observe::{
     DeliveryCounts, EncryptionObservation, GroupObservation, LogObservation, MemberCounts,
-    MessageTotals, NamedQueue, Observation, PlacementObservation, PushObservation, QueuesByName,
-    ReplicaLag, ScheduleCounts,
+    MessageTotals, NamedQueue, Observation, Observer, PlacementObservation, PushObservation,
+    QueuesByName, ReplicaLag, ScheduleCounts,
 };
 use self::rpc::ManagementService;
 

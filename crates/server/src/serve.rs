@@ -26,6 +26,7 @@ use squorum_store::StateStore;
 use squorum_types::{Entropy, NodeId};
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::watch;
+use tokio::task::JoinHandle;
 
 use crate::banner::Banner;
 use crate::clock::SystemClock;
@@ -151,17 +152,11 @@ async fn serve(
     let entropy: Arc<dyn Entropy> = Arc::new(SystemEntropy);
     let directory = open_data_directory(configuration)?;
     let start = start(configuration.clone(), dialer, root_keys, owner, progress);
-    let mut start = raft.spawn(start);
-    let (node, log, store) = tokio::select! {
-        started = &mut start => match started? {
-            Ok(started) => started,
-            Err(error) => return report_failed_start(error, directory.path()),
-        },
-        () = stopped(stop.clone()) => {
-            start.abort();
-            tracing::info!("stopped before the node had finished starting");
-            return Ok(());
-        }
+    let start = raft.spawn(start);
+    let (node, log, store) = match unless_stopped(start, stop.clone()).await? {
+        Some(Ok(started)) => started,
+        Some(Err(error)) => return report_failed_start(error, directory.path()),
+        None => return Ok(()),
     };
 
     let pipeline = open_pipeline(configuration, options, &node, directory.node_id(&*entropy)?)?;
@@ -195,6 +190,21 @@ async fn serve(
     running_sender.send_replace(None);
     raft.spawn_blocking(move || drop((log, store))).await?;
     report_exit(expulsion.await.ok().flatten(), &data_directory)
+}
+
+/// Waits for the node to start. Returns `None` if a signal has canceled the start.
+async fn unless_stopped<T>(
+    mut start: JoinHandle<T>,
+    stop: watch::Receiver<bool>,
+) -> anyhow::Result<Option<T>> {
+    tokio::select! {
+        started = &mut start => Ok(Some(started?)),
+        () = stopped(stop) => {
+            start.abort();
+            tracing::info!("stopped before the node had finished starting");
+            Ok(None)
+        }
+    }
 }
 
 /// Returns the settings with which the pipeline and the admin port decide whom to serve.

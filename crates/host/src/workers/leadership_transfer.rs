@@ -17,6 +17,17 @@ const TIMEOUT: Duration = Duration::from_secs(3);
 /// Delay between transfer attempts for one group.
 const PAUSE: Duration = Duration::from_millis(20);
 
+impl Node {
+    /// Completes all waiting long polls and transfers leadership of every group to another member.
+    /// The node continues to serve requests.
+    ///
+    /// Call this before [`shutdown`](Self::shutdown).
+    pub async fn transfer_leadership(&self) {
+        self.gateway.drain();
+        transfer_all_leaderships(self, Successors::Any).await;
+    }
+}
+
 /// Selects the members that may take over.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Successors {

@@ -36,7 +36,6 @@ use squorum_node::repair::Scrubber;
 
 pub(crate) use self::checkpointer::free_space_before_start;
 pub(crate) use self::disk_manager::DiskManager;
-pub(crate) use self::leadership_transfer::{Successors, transfer_all_leaderships};
 use self::leaderships::NodeLeaderships;
 pub use self::rebalancer::{changed_zones, observe};
 pub(crate) use self::replica_manager::start_replica;

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use super::Administration;
 use squorum_identities::cluster_keys::{self, KeyPurpose, RotationError, activate, stage};
 use squorum_identities::exposure::is_always_encrypted;
 use squorum_proto::identity::{ClusterKey, KeyRing};
 use squorum_records::{Change, RecordError, Records, TypedRecords};
 use squorum_topics::Signer;
 use squorum_types::Timestamp;
+
+use super::Administration;
 
 /// One phase of a key rotation, either [`stage`] or [`activate`].
 type Step = fn(&mut KeyRing, KeyPurpose, &ClusterKey, bool, Timestamp) -> Result<(), RotationError>;

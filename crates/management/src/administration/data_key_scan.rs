@@ -6,13 +6,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::Administration;
 use futures::future::join_all;
+use squorum_node::operations::replica_reads::Queries;
 use squorum_proto::gateway::{DataKeyScan, ReplicaTopic, TransferMark};
 use squorum_types::{NodeId, ShardId};
 use tokio::time::{Instant, timeout_at};
 
-use squorum_node::operations::replica_reads::Queries;
+use super::Administration;
 
 /// Maximum time for all scans of a request together.
 const TOTAL_TIMEOUT: Duration = Duration::from_secs(8);

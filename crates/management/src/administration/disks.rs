@@ -1,8 +1,9 @@
 //! Builds the warnings that `squorum status` shows when a disk is full, either because a member has
 //! stopped replicating or because sends are being rejected.
 
-use super::Administration;
 use squorum_cluster::{Finding, FindingKind};
+
+use super::Administration;
 
 impl Administration {
     pub(crate) fn disk_findings(&self) -> Vec<Finding> {

@@ -1,12 +1,12 @@
 //! Status findings about encryption at rest and TLS.
 
-use super::{Administration, NodeKeys};
 use squorum_cluster::{Finding, FindingKind};
 use squorum_peer::{FailedHandshake, PeerTls};
 use squorum_types::Feature;
 
 use super::access::{PeerPort, SecurityGaps};
 use super::kms_findings::{self, Stage};
+use super::{Administration, NodeKeys};
 
 /// `squorum status` warns about a certificate once it has fewer than this many days left.
 const DAYS_LEFT_MIN: i64 = 21;

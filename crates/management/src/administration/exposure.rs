@@ -2,19 +2,19 @@
 
 use std::sync::Arc;
 
-use super::Administration;
 use prost::Message;
+use squorum_host::Node;
 use squorum_identities::cluster_keys::{self, KeyPurpose};
 use squorum_identities::exposure::{self, Exposure};
 use squorum_meta::read;
+use squorum_node::records::read_error;
 use squorum_proto::identity::{AccessKey, EncryptionRecord, EncryptionStart, Root, User};
 use squorum_proto::topic::Topic;
 use squorum_records::{Record, RecordError, RecordKey, RecordKind, Records, TypedRecords};
 use squorum_topics::TopicArn;
 
+use super::Administration;
 use super::cluster_keys::failed;
-use squorum_host::Node;
-use squorum_node::records::read_error;
 
 /// Maximum length of each list in a report.
 const LISTED_MAX: usize = 1000;

@@ -1,9 +1,10 @@
 //! Lists the keys used for encryption at rest and rotates account keys.
 
-use super::Administration;
 use squorum_proto::identity::{AccountKey, EncryptionRecord};
 use squorum_records::{RecordError, RecordKey, RecordKind, TypedRecords};
 use squorum_types::{AccountId, NodeId, Timestamp};
+
+use super::Administration;
 
 /// Maximum number of account keys to list in a [`KeyOverview`].
 const KEYS_MAX: usize = 10_000;

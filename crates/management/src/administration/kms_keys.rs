@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::{Administration, KeyOverview};
 use futures::stream::{self, StreamExt};
 use squorum_proto::identity::ServiceKeys;
 use squorum_records::{RecordKey, TypedRecords};
 use tokio::time::Instant;
+
+use super::{Administration, KeyOverview};
 
 const KMS_TIMEOUT: Duration = Duration::from_secs(4);
 const KMS_CALLS_MAX: usize = 16;

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::Administration;
 use squorum_cluster::JoiningNode;
 use squorum_meta::command::{AdmitNode, AdmitRejection, RemoveRejection};
 use squorum_meta::{ClusterMembership, Command, MemberState, Outcome};
@@ -12,6 +11,7 @@ use squorum_types::{GroupId, NodeId};
 use thiserror::Error;
 use tokio::sync::OnceCell;
 
+use super::Administration;
 use super::departure::{check_departure, check_replication_factor};
 use super::guard::Checked;
 

@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::Administration;
+use squorum_host::{changed_zones, observe};
 use squorum_meta::command::{PlacementChange, PlacementRejection};
 use squorum_meta::plan::{self, Forecast, MoveRejection, Observations, Obstacle};
 use squorum_meta::{ClusterMembership, Command, MemberState, Outcome, ReplicationFactor};
+use squorum_node::error::unexpected_outcome;
 use squorum_types::service::ServiceError;
 use squorum_types::{GroupId, NodeId};
 use thiserror::Error;
 
-use squorum_host::{changed_zones, observe};
-use squorum_node::error::unexpected_outcome;
+use super::Administration;
 
 /// An error returned when the placement cannot be changed.
 #[derive(Debug, Error)]

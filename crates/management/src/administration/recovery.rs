@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::{Administration, PlacementError};
 use futures::future::try_join_all;
 use squorum_meta::ClusterMembership;
 use squorum_meta::command::PlacementChange;
 use squorum_meta::plan::{self, RecoveryPlan, Survivor};
+use squorum_node::error::{failed_read, unavailable};
 use squorum_proto::gateway::{InspectSurvivorRequest, SurvivorState};
 use squorum_queue::read_statuses;
 use squorum_store::Store;
@@ -17,7 +17,7 @@ use thiserror::Error;
 use tokio::time::Instant;
 
 use super::members::join;
-use squorum_node::error::{failed_read, unavailable};
+use super::{Administration, PlacementError};
 
 const INSPECT_TIMEOUT: Duration = Duration::from_secs(5);
 

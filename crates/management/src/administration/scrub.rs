@@ -2,6 +2,7 @@
 
 use futures::future::join_all;
 use squorum_cluster::merge_damaged_messages;
+use squorum_node::operations::RPC_TIMEOUT;
 use squorum_node::proposals::Client;
 use squorum_peer::Lane;
 use squorum_proto::backup::DamagedMessage;
@@ -11,7 +12,6 @@ use squorum_types::NodeId;
 use tokio::time::Instant;
 
 use super::Administration;
-use squorum_node::operations::RPC_TIMEOUT;
 
 /// Maximum number of messages that each member lists.
 const LISTED_MAX: usize = 1_000;

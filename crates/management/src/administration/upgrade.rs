@@ -1,11 +1,12 @@
 //! Finishes a rolling upgrade once every node is running the new version.
 
-use super::Administration;
 use squorum_cluster::{Straggler, straggler};
 use squorum_meta::{Command, FeatureLevel};
 use squorum_types::service::ServiceError;
 use thiserror::Error;
 use tokio::time::{Duration, Instant, sleep};
+
+use super::Administration;
 
 /// Interval between checks of the members' versions.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);

@@ -1,15 +1,15 @@
 //! Checks that the cluster can accept a backup, before a restore changes anything.
 
-use super::{BackupError, Backups};
 use bytes::Bytes;
 use squorum_aws_client::kms::KmsError;
 use squorum_encryption::MasterKeyRing;
 use squorum_meta::SHARDS_MAX;
 use squorum_meta::command::RESTORED_BYTES_MAX;
+use squorum_node::shards::feature_levels;
 use squorum_proto::gateway::ReplicaTopic;
 use squorum_types::{GroupId, NodeId};
 
-use squorum_node::shards::feature_levels;
+use super::{BackupError, Backups};
 
 /// The properties of a backup that a cluster checks before it accepts it.
 #[derive(Clone, Debug)]

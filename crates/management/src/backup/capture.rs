@@ -13,10 +13,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::Backups;
 use bytes::Bytes;
 use futures::future::{join_all, try_join_all};
 use squorum_backup::{ChunkReference, Position};
+use squorum_node::proposals::leader::Client;
 use squorum_peer::Lane;
 use squorum_proto::gateway::{
     ChunksRequest, PauseGroupsRequest, ReleaseSnapshotRequest, ResumeGroupsRequest,
@@ -25,8 +25,7 @@ use squorum_types::{GroupId, NodeId, ShardId, Timestamp};
 use tokio::time::Instant;
 use tonic::{Response, Status};
 
-use super::BackupError;
-use squorum_node::proposals::leader::Client;
+use super::{BackupError, Backups};
 
 /// The time after which a leader resumes by itself, unless the operator allows a longer pause.
 pub const PAUSE_DEFAULT: Duration = Duration::from_secs(1);

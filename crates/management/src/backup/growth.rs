@@ -6,13 +6,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{BackupError, Backups};
 use squorum_meta::command::{PlacementChange, PlacementRejection};
 use squorum_meta::{ClusterMembership, Command, Outcome};
+use squorum_node::error::unexpected_outcome;
 use squorum_types::{NodeId, ShardId};
 
 use super::admission::RestorePlan;
-use squorum_node::error::unexpected_outcome;
+use super::{BackupError, Backups};
 
 impl Backups {
     /// Gives the cluster the shards that the backup needs.

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use super::{BackupError, Backups};
 use squorum_proto::identity::LastBackup;
 use squorum_records::{Change, Record, RecordKey, Records, TypedRecords};
 use squorum_types::Timestamp;
+
+use super::{BackupError, Backups};
 
 impl Backups {
     /// Records that a backup of the given moment has been written completely.

@@ -3,10 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{Backups, PAUSE_MAX};
 use futures::future::{join_all, try_join_all};
 use squorum_backup::Position;
 use squorum_consensus::{RaftGroup, applied_in};
+use squorum_node::proposals::Pause;
+use squorum_node::shards::Replica;
 use squorum_proto::gateway::{
     PauseGroupsRequest, PauseGroupsResponse, ResumeGroupsRequest, ResumeGroupsResponse,
 };
@@ -15,8 +16,7 @@ use squorum_types::GroupId;
 use tokio::time::Instant;
 
 use super::snapshots::{DISK_TIGHT, or_failure};
-use squorum_node::proposals::Pause;
-use squorum_node::shards::Replica;
+use super::{Backups, PAUSE_MAX};
 
 /// Maximum time to confirm leadership with a quorum. The groups have already resumed by then.
 const CONFIRM_TIMEOUT: Duration = Duration::from_secs(3);

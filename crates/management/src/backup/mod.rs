@@ -30,8 +30,9 @@ mod space;
 use std::fmt;
 use std::sync::Arc;
 
-use crate::monitor::Monitor;
 use squorum_host::Node;
+use squorum_node::error::failed_read;
+use squorum_node::requests::OperationError;
 use squorum_store::StoreError;
 use squorum_types::service::ServiceError;
 use thiserror::Error;
@@ -42,8 +43,7 @@ pub use self::capture::{
 };
 pub use self::restore::{GroupProgress, RestoredKey};
 pub(crate) use self::snapshots::HeldSnapshots;
-use squorum_node::error::failed_read;
-use squorum_node::requests::OperationError;
+use crate::monitor::Monitor;
 
 /// Takes backups of the cluster and restores them.
 pub struct Backups {

@@ -10,13 +10,13 @@
 //! 3. [`finish_shard`](Backups::finish_shard) restarts each shard's clock.
 //! 4. [`finish_restore`](Backups::finish_restore) replaces the metadata and opens the cluster.
 
-use super::{BackupError, Backups};
 use bytes::Bytes;
 use futures::future::try_join_all;
 use squorum_backup::chunk;
 use squorum_identities::Identities;
 use squorum_meta::command::Restore as MetaStep;
 use squorum_meta::{ClusterId, Command, Outcome, RestoreState, read};
+use squorum_node::error::unexpected_outcome;
 use squorum_proto::identity::{AccessKeyOwner, AccessState};
 use squorum_proto::queue::restore::Step;
 use squorum_proto::queue::{
@@ -27,7 +27,7 @@ use squorum_store::typed;
 use squorum_types::{GroupId, ShardId};
 
 use super::admission::{RestorePlan, not_empty};
-use squorum_node::error::unexpected_outcome;
+use super::{BackupError, Backups};
 
 /// Maximum number of access keys that the result of a restore lists.
 const LISTED_KEYS_MAX: usize = 1000;

@@ -1,13 +1,13 @@
 //! Proposes the steps of a restore to a shard.
 
-use super::{BackupError, Backups};
+use squorum_node::requests::{OperationError, unexpected};
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::restore::Step;
 use squorum_proto::queue::{RaiseFeatureLevel, RejectionReason, Restore, RestoreProgress};
 use squorum_types::{GroupId, ShardId};
 
-use squorum_node::requests::{OperationError, unexpected};
+use super::{BackupError, Backups};
 
 impl Backups {
     /// Gives a shard that is not open yet the cluster's feature level, without which it would reject

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
-use super::Inspector;
 use futures::future::join_all;
 use squorum_identities::ObservedDenial;
 use squorum_proto::gateway as proto;
 use squorum_types::{NodeId, Timestamp};
 use tokio::time::Instant;
+
+use super::Inspector;
 
 /// Timeout for fetching another member's denials. Members that time out are listed in the result.
 const TIMEOUT: Duration = Duration::from_secs(1);

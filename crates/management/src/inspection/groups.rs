@@ -1,6 +1,9 @@
 //! Lists the message groups of a FIFO queue.
 
-use super::{Inspector, peek};
+use squorum_node::encryption::id_and_sent_at;
+use squorum_node::error::unavailable;
+use squorum_node::operations::TOO_MANY_PEEKS;
+use squorum_node::routing;
 use squorum_proto::gateway::{GroupList, GroupSummary, ListGroupsRequest};
 use squorum_queue::{PeekedGroup, peek_groups};
 use squorum_store::{StateStore, Store, StoreError};
@@ -8,10 +11,7 @@ use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{MessageId, NodeId, PartitionId, ShardId, Timestamp};
 use tokio::time::Instant;
 
-use squorum_node::encryption::id_and_sent_at;
-use squorum_node::error::unavailable;
-use squorum_node::operations::TOO_MANY_PEEKS;
-use squorum_node::routing;
+use super::{Inspector, peek};
 
 /// A position from which a list of message groups can resume. Partitions are listed in order, and
 /// the groups of a partition are sorted by ID.

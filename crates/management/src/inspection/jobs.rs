@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
-use super::Inspector;
 use futures::future::join_all;
 use squorum_functions::PushHost;
 use squorum_proto::gateway::ReadJobsRequest;
 use squorum_proto::push::JobReport;
 use squorum_types::NodeId;
 use tokio::time::Instant;
+
+use super::Inspector;
 
 const PAGE_LENGTH: usize = 1_000;
 /// Timeout for fetching another member's jobs.

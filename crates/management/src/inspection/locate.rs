@@ -1,10 +1,11 @@
 //! Reports which shards and leaders serve a queue. This is used by operators and tests.
 
-use super::Inspector;
 use futures::future::join_all;
 use squorum_meta::QueueKey;
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, NodeId, Partition, QueueName, Region, ShardId};
+
+use super::Inspector;
 
 /// The location of one partition of a queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

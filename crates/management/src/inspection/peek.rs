@@ -2,8 +2,12 @@
 
 use std::time::Duration;
 
-use super::{IdStart, Inspector, TextSearch};
 use memchr::memmem::Finder;
+use squorum_node::encryption::{DecryptError, id_and_group, literal_body};
+use squorum_node::error::unavailable;
+use squorum_node::operations::{TOO_MANY_PEEKS, sequence_number};
+use squorum_node::proposals::PeekQuery;
+use squorum_node::routing;
 use squorum_queue::{PeekBounds, PeekSelection, Peeked, PeekedRow, StoredMessage, peek};
 use squorum_store::{StateStore, Store};
 use squorum_types::service::{
@@ -12,11 +16,7 @@ use squorum_types::service::{
 use squorum_types::{MessageId, NodeId};
 use tokio::time::Instant;
 
-use squorum_node::encryption::{DecryptError, id_and_group, literal_body};
-use squorum_node::error::unavailable;
-use squorum_node::operations::{TOO_MANY_PEEKS, sequence_number};
-use squorum_node::proposals::PeekQuery;
-use squorum_node::routing;
+use super::{IdStart, Inspector, TextSearch};
 
 /// Maximum number of rows that one peek scans. The limit keeps the scan to a few milliseconds and,
 /// together with `BYTES_MAX`, ensures that the response fits in one RPC message.

@@ -4,10 +4,9 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-use super::{
-    Backlogs, FEW_QUEUES, Freshness, ObservedSymptom, QueueOverview, QueuesOverview, Subscribers,
-    metadata_version,
-};
+use squorum_host::Node;
+use squorum_node::error::{failed_read, internal};
+use squorum_node::traffic;
 use squorum_proto::decode_shards;
 use squorum_proto::gateway::ReadOverviewResponse;
 use squorum_proto::push::JobReport;
@@ -22,9 +21,10 @@ use super::inspection::Inspections;
 use super::members::Members;
 use super::reports::Responses;
 use super::shard_totals::{LastKnown, ShardTotals};
-use squorum_host::Node;
-use squorum_node::error::{failed_read, internal};
-use squorum_node::traffic;
+use super::{
+    Backlogs, FEW_QUEUES, Freshness, ObservedSymptom, QueueOverview, QueuesOverview, Subscribers,
+    metadata_version,
+};
 
 /// The time for which a subscription without a backlog is reported after its last failure.
 const RECENT_FAILURE_MS: u64 = 5 * 60 * 1000;

@@ -3,16 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use squorum_proto::gateway::ReplicaTopic;
+use squorum_host::Node;
+use squorum_node::operations::replica_reads::Queries;
+use squorum_proto::gateway::{ReplicaTopic, UnfinishedMessage};
 use squorum_types::QueueId;
 use squorum_types::names::PROCESSING_TIME_TAG;
 use squorum_types::service::ServiceError;
 
 use super::diagnosis::WAIT_MAX;
 use super::shard_totals::ShardTotals;
-use squorum_host::Node;
-use squorum_node::operations::replica_reads::Queries;
-use squorum_proto::gateway::UnfinishedMessage;
 
 /// Maximum number of pairs of a queue and a shard to inspect for one overview. If more are
 /// suspicious, they take turns.

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::{Monitor, QueueMessages};
+use squorum_node::operations::replica_reads::reports::all_backlogs;
+use squorum_node::shards::Replica;
 use squorum_proto::gateway::ReplicaTopic;
 use squorum_types::{QueueId, ShardId};
 
 use super::shard_totals::ShardTotals;
-use squorum_node::operations::replica_reads::reports::all_backlogs;
-use squorum_node::shards::Replica;
+use super::{Monitor, QueueMessages};
 
 /// The message counts of the non-empty queues, including internal ones.
 pub type Backlogs = BTreeMap<QueueId, QueueMessages>;

@@ -39,7 +39,11 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use squorum_host::Node;
 use squorum_meta::read;
+use squorum_node::error::{failed_read, internal};
+pub use squorum_node::operations::replica_reads::reports::QueueMessages;
+pub use squorum_node::replicas::Expiry;
 use squorum_proto::gateway::ReplicaTopic;
 use squorum_types::service::ServiceError;
 use squorum_types::{QueueId, ShardId};
@@ -56,10 +60,6 @@ pub use self::overview::{QueueOverview, QueuesOverview};
 use self::shard_totals::ShardTotals;
 pub use self::subscribers::Subscribers;
 pub use self::symptom::{ObservedSymptom, Symptom};
-use squorum_host::Node;
-use squorum_node::error::{failed_read, internal};
-pub use squorum_node::operations::replica_reads::reports::QueueMessages;
-pub use squorum_node::replicas::Expiry;
 
 /// With up to this many queues, an overview is cheap enough to build for every request.
 const FEW_QUEUES: usize = 250;

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use squorum_node::traffic::QueueTraffic;
 use squorum_proto::push::{DropReport, JobReport};
 use squorum_types::service::QueueInfo;
 use squorum_types::{NodeId, ShardId, Timestamp};
 use tokio::time::Instant;
 
 use super::{Backlogs, ObservedSymptom, QueueMessages, Subscribers};
-use squorum_node::traffic::QueueTraffic;
 
 #[derive(Debug)]
 pub struct QueuesOverview {

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use squorum_node::error::internal;
+use squorum_node::proposals::Client;
 use squorum_peer::Lane;
 use squorum_proto::gateway::{Onset, ReadHistoryRequest, ReadHistoryResponse};
 use squorum_types::service::ServiceError;
@@ -14,8 +16,6 @@ use tokio::time::{Instant, sleep};
 use super::collector::{Collector, Onsets};
 use super::history::{FINE_STEP_MS, History, PAGES_MAX};
 use super::{Freshness, Monitor, OutcomeCounts};
-use squorum_node::error::internal;
-use squorum_node::proposals::Client;
 
 /// The history is copied before one of the first few samples, as soon as a member provides it.
 const COPY_ATTEMPTS: usize = 3;

@@ -7,8 +7,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{Freshness, Monitor, Series, wire};
 use squorum_meta::ClusterMembership;
+use squorum_node::proposals::Client;
 use squorum_peer::Lane;
 use squorum_proto::gateway::{
     ReadOverviewRequest, ReadOverviewResponse, ReadSeriesRequest, ReadSeriesResponse,
@@ -17,7 +17,7 @@ use squorum_types::{GroupId, NodeId, QueueId};
 use tokio::time::Instant;
 use tonic::{Response, Status};
 
-use squorum_node::proposals::Client;
+use super::{Freshness, Monitor, Series, wire};
 
 /// Timeout for one recorder's response. It covers one unresponsive node on the recorder's side.
 const TIMEOUT: Duration = Duration::from_secs(3);

@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
-use super::Monitor;
 use futures::future::join_all;
 use squorum_cluster::merge_drops;
 use squorum_functions::PushHost;
+use squorum_node::traffic::{self, QueueTraffic};
 use squorum_proto::gateway::{OutcomeSample, ReadTrafficRequest, ReadTrafficResponse, StalledMove};
 use squorum_proto::push::{DropReport, JobReport};
 use squorum_types::{NodeId, QueueId};
 use tokio::time::Instant;
 
-use squorum_node::traffic::{self, QueueTraffic};
+use super::Monitor;
 
 /// Timeout for fetching another member's report.
 const TIMEOUT: Duration = Duration::from_millis(200);

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use squorum_node::operations::replica_reads::Reports;
 use squorum_proto::gateway::Backlog;
 use squorum_types::{QueueId, ShardId};
 
 use super::{Backlogs, Expiry, QueueMessages, wire};
-use squorum_node::operations::replica_reads::Reports;
 
 #[derive(Debug, Default)]
 pub(super) struct ShardTotals {

@@ -1,10 +1,10 @@
 //! Converts an overview and its parts to and from their Protocol Buffers form.
 
+use squorum_node::traffic::{self, QueueTraffic};
 use squorum_proto::gateway as proto;
 use squorum_types::Timestamp;
 
 use super::{Expiry, QueuesOverview};
-use squorum_node::traffic::{self, QueueTraffic};
 
 pub(super) fn encode_overview(overview: &QueuesOverview) -> proto::ReadOverviewResponse {
     let backlogs = overview.backlogs.iter().map(|(queue, it)| proto::Backlog {

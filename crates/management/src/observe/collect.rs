@@ -1,17 +1,17 @@
 //! Collects an [`Observation`] from the components of a node.
 
-use super::Observer;
 use squorum_consensus::RaftGroup;
+use squorum_node::disk_budget::Budget;
+use squorum_node::operations::replica_reads::reports::backlog;
+use squorum_node::shards::Replica;
 use squorum_store::Store;
 use squorum_types::QueueId;
 
+use super::Observer;
 use super::observation::{
     EncryptionObservation, GroupObservation, LogObservation, MemberCounts, MessageTotals,
     Observation, ReplicaLag,
 };
-use squorum_node::disk_budget::Budget;
-use squorum_node::operations::replica_reads::reports::backlog;
-use squorum_node::shards::Replica;
 
 impl Observer {
     /// Returns a snapshot of this node's metrics.

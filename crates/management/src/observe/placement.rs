@@ -1,7 +1,8 @@
 //! Collects the metrics of the placement.
 
-use super::Observer;
 use squorum_cluster::PlacementStatus;
+
+use super::Observer;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PlacementObservation {

@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::Observer;
 use squorum_functions::{CallMetrics, PushHost, Subject, has_problem};
 use squorum_proto::push::JobReport;
 use squorum_schedules::{ScheduleMetrics, ScheduleStore};
@@ -12,6 +11,7 @@ use squorum_topics::{SubscriptionArn, TopicArn};
 use squorum_types::QueueId;
 use squorum_types::measure::DurationCounts;
 
+use super::Observer;
 use crate::monitor::QueueMessages;
 
 /// The metrics of this node's outgoing calls. A `lambda` subscription counts for both its function

@@ -3,11 +3,11 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Observer;
 use squorum_meta::QueueKey;
 use squorum_types::QueueId;
 use squorum_types::service::Page;
 
+use super::Observer;
 use super::observation::{NamedQueue, QueuesByName};
 use crate::monitor::QueueMessages;
 

@@ -1,12 +1,12 @@
 //! Builds the cluster status that `squorum status` displays.
 
-use super::Observer;
 use squorum_cluster::{ClusterHealth, ClusterStatus, Finding, FindingKind, NodeNames};
 use squorum_identities::Identities;
-
-use crate::administration::access_finding;
 use squorum_node::RestoreFence;
 use squorum_node::shards::feature_levels;
+
+use super::Observer;
+use crate::administration::access_finding;
 
 impl Observer {
     /// Returns the status of the cluster from this node's point of view.

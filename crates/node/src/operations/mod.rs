@@ -38,7 +38,8 @@ mod started;
 pub use self::admission::RedriveRoom;
 pub use self::gateway::Gateway;
 pub use self::leader_reads::TOO_MANY_PEEKS;
-pub use self::leader_service::{LeaderService, StartingMeta};
-pub use self::leader_service::{Management, RPC_TIMEOUT, malformed, partition_of};
+pub use self::leader_service::{
+    LeaderService, Management, RPC_TIMEOUT, StartingMeta, malformed, partition_of,
+};
 pub use self::send::sequence_number;
 pub use self::started::WeakGateway;

@@ -21,7 +21,7 @@ pub struct Tasks {
     stopping: CancellationToken,
     /// Each task holds a receiver until it has ended.
     alive: watch::Sender<()>,
-    records: Arc<Mutex<BTreeMap<&'static str, Arc<Mutex<TaskRecord>>>>>,
+    records: Arc<Mutex<BTreeMap<&'static str, SharedRecord>>>,
 }
 
 /// The history of all tasks with one name. Some tasks run once for each shard.
@@ -32,8 +32,10 @@ struct TaskRecord {
     last_error: Option<(Instant, String)>,
 }
 
+type SharedRecord = Arc<Mutex<TaskRecord>>;
+
 tokio::task_local! {
-    static CURRENT: Arc<Mutex<TaskRecord>>;
+    static CURRENT: SharedRecord;
 }
 
 impl Tasks {

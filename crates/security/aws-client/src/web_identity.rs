@@ -8,10 +8,10 @@ use std::time::{Duration, Instant};
 use aws_config::web_identity_token::WebIdentityTokenCredentialsProvider;
 use aws_credential_types::Credentials;
 use parking_lot::Mutex;
+use squorum_outbound::Address;
 
 use crate::user_credentials::{provide, provider_config};
 use crate::{Transport, root_cause, variable};
-use squorum_outbound::Address;
 
 /// The time for which a command goes without credentials before it presents the token again.
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);

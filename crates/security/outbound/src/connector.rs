@@ -70,8 +70,8 @@ impl Link for EarlyResponseStream {}
 
 impl Link for tokio_rustls::client::TlsStream<Stream> {}
 
-/// A connection to a proxy that forwards plain HTTP. The buffer has no capacity, so this type only
-/// marks the connection.
+/// A connection to a proxy that forwards plain HTTP. The buffer is of no importance, but gives the
+/// connection its own type.
 type Forwarded = tokio::io::BufReader<Stream>;
 
 impl Link for Forwarded {
@@ -151,7 +151,7 @@ impl Connector {
         let stream = self.open(&proxy.address).await;
         let stream = stream.map_err(|error| unusable(error.to_string()))?;
         if !server.is_encrypted {
-            return Ok(Box::pin(Forwarded::with_capacity(0, stream)));
+            return Ok(Box::pin(Forwarded::new(stream)));
         }
         let tunnel = tunnel(stream, proxy.authorization.clone(), uri).await;
         self.secure(tunnel.map_err(unusable)?, server).await
@@ -195,7 +195,16 @@ fn tunnel(
         tunnel = tunnel.with_auth(value);
     }
     let opened = tunnel.call(server).map_ok(TokioIo::into_inner);
-    Box::pin(opened.map_err(|error| root_cause(&error)))
+    // The tunnel's error type is private, and its messages mean little to a user.
+    Box::pin(opened.map_err(|error| match root_cause(&error) {
+        cause if cause.ends_with("unsuccessful") => {
+            "it refused to connect to the server; if no proxy is needed, add the host to NO_PROXY".to_owned()
+        }
+        cause if cause.ends_with("authorization required") => format!(
+            "{cause}; check the user and the password in HTTPS_PROXY, where @ is written as %40"
+        ),
+        cause => cause,
+    }))
 }
 
 fn failed(reason: impl ToString) -> ExchangeError {

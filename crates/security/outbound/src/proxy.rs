@@ -75,7 +75,9 @@ impl ProxySettings {
             .build_lossy()
             .intercept(&uri);
         let invalid = || {
-            let problem = format!("{name} is not a URL such as http://proxy.example.com:3128");
+            let problem = format!(
+                "{name} is not a URL such as http://proxy.example.com:3128, and SOCKS is not supported"
+            );
             ExchangeError::Invalid(problem)
         };
         let found = found.ok_or_else(invalid)?;

@@ -16,7 +16,7 @@ pub const CREDENTIALS_HINT: &str = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_
 pub enum RequestError {
     #[error("cannot connect to {0}: {1}")]
     Connect(Address, String),
-    #[error("TLS handshake with {} failed: {}{}", .0, .1, ca_hint(.1))]
+    #[error("TLS handshake with {} failed: {}{}", .0, .1, tls_hint(.1))]
     Tls(Address, String),
     #[error("cannot load the CA certificates for {0}: {1}")]
     Certificate(Address, #[source] Box<CertificateError>),
@@ -118,9 +118,12 @@ fn indented(message: &str) -> String {
     message.replace('\n', "\n  ")
 }
 
-fn ca_hint(error: &str) -> &'static str {
-    match error.contains("UnknownIssuer") {
-        true => "; use --ca to specify the CA that signed the node's certificate",
-        false => "",
+fn tls_hint(error: &str) -> &'static str {
+    if error.contains("UnknownIssuer") {
+        "; use --ca to specify the CA that signed the node's certificate"
+    } else if error.contains("InvalidContentType") {
+        "; the port does not use TLS, so its URL must start with http://"
+    } else {
+        ""
     }
 }

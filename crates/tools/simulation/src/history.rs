@@ -9,8 +9,8 @@ use std::sync::Arc;
 use parking_lot::{Mutex, MutexGuard};
 use squorum_types::{MessageId, QueueAttributes, QueueName, RedrivePolicy, Timestamp};
 
-use crate::client::front_end::{arn_of, queue_name};
-use crate::oracle::Violation;
+use crate::names::{arn_of, queue_name};
+use crate::rule::Violation;
 
 /// The start and end of a call, in milliseconds of simulated time. If the call had any effect, it
 /// happened between these two times, inclusive.

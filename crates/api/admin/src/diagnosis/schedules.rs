@@ -73,9 +73,8 @@ fn new(
 
 #[cfg(test)]
 mod tests {
-    use crate::diagnosis::{of_drops, of_job};
-
     use super::*;
+    use crate::diagnosis::{of_drops, of_job};
 
     #[test]
     fn a_group_is_never_described_as_a_subscription() {

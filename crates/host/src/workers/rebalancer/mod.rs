@@ -19,9 +19,8 @@ use squorum_node::proposals::MetaHandle;
 use squorum_types::NodeId;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::node::Node;
-
 pub use self::observe::{changed_zones, observe};
+use crate::node::Node;
 
 /// Time between plans while the membership does not change.
 const INTERVAL: Duration = Duration::from_secs(1);

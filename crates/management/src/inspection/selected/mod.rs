@@ -9,8 +9,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::inspection::Inspector;
 use futures::future::join_all;
+use squorum_node::error::internal;
+use squorum_node::requests::unexpected;
+use squorum_node::routing;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{ActOnMessages, ActionResult, MessageAction, SelectedMessage};
@@ -19,9 +21,7 @@ use squorum_types::service::{Authorized, QueueInfo, ServiceError};
 use tokio::time::Instant;
 
 pub use self::sources::DeadLetterSource;
-use squorum_node::error::internal;
-use squorum_node::requests::unexpected;
-use squorum_node::routing;
+use crate::inspection::Inspector;
 
 /// Delay before proposing the messages that a shard has postponed.
 const POSTPONED_PAUSE: Duration = Duration::from_millis(10);

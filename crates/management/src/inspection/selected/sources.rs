@@ -6,8 +6,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::inspection::Inspector;
 use futures::future::{join_all, try_join_all};
+use squorum_node::encryption::id_and_group;
+use squorum_node::error::unavailable;
+use squorum_node::operations::TOO_MANY_PEEKS;
+use squorum_node::routing;
 use squorum_proto::gateway::{MessageSource, MessageSources, ReadSourcesRequest};
 use squorum_queue::find_message;
 use squorum_store::{StateStore, Store};
@@ -16,10 +19,7 @@ use squorum_types::{NodeId, PartitionId, QueueArn};
 use tokio::time::Instant;
 
 use super::MessageAddress;
-use squorum_node::encryption::id_and_group;
-use squorum_node::error::unavailable;
-use squorum_node::operations::TOO_MANY_PEEKS;
-use squorum_node::routing;
+use crate::inspection::Inspector;
 
 /// The place to which a redrive returns a message.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -5,16 +5,15 @@ mod controls;
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use squorum_proto::gateway::StalledMove;
-use squorum_proto::gateway::{Expiring, Nothing, UnfinishedMessage};
+use squorum_node::operations::replica_reads::reports::encode_expiry;
+use squorum_node::replicas::SUSPECT_RECEIVES;
+use squorum_node::traffic::{QueueTraffic, RecentCalls};
+use squorum_proto::gateway::{Expiring, Nothing, StalledMove, UnfinishedMessage};
 use squorum_proto::push::JobReport;
 use squorum_types::Timestamp;
 
 use super::catalog::{Entry, Redrive};
 use super::{Expiry, ObservedSymptom, QueueMessages, Symptom};
-use squorum_node::operations::replica_reads::reports::encode_expiry;
-use squorum_node::replicas::SUSPECT_RECEIVES;
-use squorum_node::traffic::{QueueTraffic, RecentCalls};
 
 /// The time after which a waiting message is a problem. It is also the default processing time.
 pub(super) const WAIT_MAX: Duration = Duration::from_secs(60);

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use squorum_node::traffic::LastCall;
 use squorum_types::QueueAttributes;
 use squorum_types::controls::Control;
 use squorum_types::service::QueueInfo;
 
 use super::*;
-use squorum_node::traffic::LastCall;
 
 const NOW: Timestamp = Timestamp(1_000_000_000);
 

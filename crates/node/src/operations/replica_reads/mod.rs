@@ -12,7 +12,6 @@ mod sources;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use self::reports::QueueMessages;
 use futures::future::join_all;
 use squorum_peer::Lane;
 use squorum_proto::gateway::{ReadReplicasRequest, ReplicaQuery, ReplicaReport, ReplicaTopic};
@@ -20,6 +19,7 @@ use squorum_types::service::QueueInfo;
 use squorum_types::{NodeId, QueueId, ShardId};
 use tokio::time::Instant;
 
+use self::reports::QueueMessages;
 use self::sources::{Health, sources, stores_everything};
 use crate::operations::Gateway;
 use crate::proposals::Client;

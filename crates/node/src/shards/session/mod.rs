@@ -24,9 +24,8 @@ use squorum_types::Entropy;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-pub use self::handle::Proposal;
 pub(crate) use self::handle::SharedEntry;
-pub use self::handle::{Pacing, SessionHandle};
+pub use self::handle::{Pacing, Proposal, SessionHandle};
 use self::held::HeldRequests;
 use self::notifier::QueueNotifier;
 use self::numbering::{ExpiredBatch, NumberedBatch, session_id};

@@ -6,10 +6,10 @@ use squorum_types::{GroupId, NodeId};
 
 use super::findings::findings;
 use super::{
-    ClusterHealth, ClusterStatus, FeatureLevels, GroupStatus, MembershipStatus, NodeNames,
-    NodeState, NodeStatus, ReplicaStatus, Severity, WaitingNode,
+    ClusterHealth, ClusterStatus, FeatureLevels, GroupCondition, GroupStatus, MembershipStatus,
+    NodeNames, NodeState, NodeStatus, ReplicaStatus, Severity, WaitingNode, damage, file_systems,
+    placement, placement_findings, push, topology,
 };
-use super::{GroupCondition, damage, file_systems, placement, placement_findings, push, topology};
 use crate::view::majority;
 use crate::{ClusterRecord, GroupReport, JoiningNode, ObservedMember, Seed};
 

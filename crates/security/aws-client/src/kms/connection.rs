@@ -5,7 +5,6 @@
 
 use std::time::Duration;
 
-use crate::{Profiles, Transport, config_loader};
 use aws_config::environment::EnvironmentVariableRegionProvider;
 use aws_config::meta::region::RegionProviderChain;
 use aws_config::retry::RetryConfig;
@@ -16,6 +15,7 @@ use squorum_outbound::Address;
 use tokio::time::Instant;
 
 use crate::kms::region;
+use crate::{Profiles, Transport, config_loader};
 
 /// Minimum age that the client must reach before we recreate it after a failed call.
 const AGE_MIN: Duration = Duration::from_secs(1);

@@ -12,7 +12,6 @@ mod region;
 
 use std::time::Duration;
 
-use crate::Transport;
 use aws_sdk_kms::Client;
 use aws_sdk_kms::primitives::Blob;
 use aws_sdk_kms::types::DataKeySpec;
@@ -27,6 +26,7 @@ use self::connection::Connection;
 use self::error::Failure;
 pub use self::error::{KmsDenial, KmsError};
 pub use self::in_process::{InProcessKms, KmsFuture};
+use crate::Transport;
 
 /// The timeout for a KMS call, including retries. A client that is sending a message may be waiting
 /// for the call, so this must be shorter than the client's own timeout.

@@ -17,7 +17,9 @@ impl Date {
         if let (Ok(seconds), false) = (text.parse(), text.starts_with('+')) {
             return Some(Date(SignedDuration::from_secs(seconds)));
         }
-        if text.contains([' ', '[']) {
+        // jiff would also accept time zone names, and forms without separators such as `20260102T0304`.
+        let has = |at, separator| text.as_bytes().get(at).is_none_or(|it| *it == separator);
+        if text.contains([' ', '[', ',']) || !has(4, b'-') || !has(13, b':') {
             return None;
         }
         // Stored policies may have more fractional digits than jiff accepts.
@@ -83,6 +85,8 @@ mod tests {
             "2026-01-02T03:04+2",
             "2026-01-02T03:04+02:",
             "2026-01-02 03:04",
+            "20260102T030400Z",
+            "2026-01-02T0304",
             "9223372036854775808",
             "2026-01-0é",
         ] {

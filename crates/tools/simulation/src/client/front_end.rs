@@ -12,12 +12,13 @@ use squorum_types::service::{
     ReceivedMessage, SendEntry, ServiceError,
 };
 use squorum_types::{
-    AccountId, Caller, DeduplicationHash, Interrupt, MessageId, QueueArn, QueueAttributes,
-    QueueName, Region, ShardId,
+    AccountId, Caller, DeduplicationHash, Interrupt, MessageId, QueueAttributes, QueueName, Region,
+    ShardId,
 };
 
 use super::body;
 use crate::history::Tag;
+pub(crate) use crate::names::{arn_of, queue_name};
 
 pub(crate) type FoundQueue = Authorized<Arc<QueueInfo>>;
 
@@ -30,19 +31,6 @@ pub(crate) fn caller() -> Caller {
         source_address: IpAddr::V4(Ipv4Addr::LOCALHOST),
         request_id: "simulation".to_owned(),
         attempt: None,
-    }
-}
-
-pub(crate) fn queue_name(name: &str) -> QueueName {
-    QueueName::parse(name).expect("the queue name should be valid")
-}
-
-/// Returns the ARN of a queue in the default account and region, which all clients use.
-pub(crate) fn arn_of(queue: &QueueName) -> QueueArn {
-    QueueArn {
-        region: Region::default(),
-        account: AccountId::default(),
-        name: queue.clone(),
     }
 }
 

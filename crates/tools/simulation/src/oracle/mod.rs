@@ -11,7 +11,6 @@ mod existence;
 mod fifo;
 pub(crate) mod overtaking;
 pub(crate) mod restored;
-mod rule;
 pub(crate) mod topics;
 mod visible;
 
@@ -19,30 +18,9 @@ mod visible;
 mod tests;
 
 use std::collections::BTreeMap;
-use std::fmt;
 
-pub use self::rule::Rule;
 use crate::history::{Change, ChangeOutcome, History, Message, QueueNumber, Received};
-
-/// A violation of a rule.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Violation {
-    pub rule: Rule,
-    pub text: String,
-}
-
-impl Violation {
-    pub(crate) fn new(rule: Rule, text: impl Into<String>) -> Violation {
-        let text = text.into();
-        Violation { rule, text }
-    }
-}
-
-impl fmt::Display for Violation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.rule, self.text)
-    }
-}
+pub use crate::rule::{Rule, Violation};
 
 /// The parameters of a simulation run that the correctness checks depend on.
 #[derive(Clone, Copy, Debug)]

@@ -2,7 +2,6 @@
 //! member that simply restarts is admitted.
 
 use squorum_peer::Incarnation;
-
 use tokio::sync::watch;
 
 use super::*;

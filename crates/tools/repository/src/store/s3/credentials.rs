@@ -6,7 +6,7 @@ use std::time::Duration;
 use aws_credential_types::Credentials;
 use aws_credential_types::provider::error::CredentialsError;
 use aws_credential_types::provider::{ProvideCredentials, future};
-use squorum_aws_client::{NodeCredentials, variable};
+use squorum_aws_client::{NodeCredentials, Profiles, ProfilesError, variable};
 
 use super::{S3Keys, S3Options};
 
@@ -39,6 +39,13 @@ impl Provider {
             let token = keys.session_token;
             return Ok(Credentials::new(id, secret, token, None, "variables"));
         }
+        let profiles = Profiles::load();
+        // The chain would go on to the credentials of the container or the instance.
+        if let (Err(error @ ProfilesError::NotFound(_)), None) =
+            (&profiles, variable("AWS_ACCESS_KEY_ID"))
+        {
+            return Err(CredentialsError::provider_error(error.to_string()));
+        }
         let reason = match self.chain.get(LOAD_TIME_MAX).await {
             Ok(credentials) => return Ok(credentials),
             Err(reason) => reason,
@@ -48,7 +55,14 @@ impl Provider {
                 "check that the token file {file} exists, and that STS is reachable and trusted \
                  (SSL_CERT_FILE names its CA)"
             ),
-            None => "set SQUORUM_S3_ACCESS_KEY_ID and SQUORUM_S3_SECRET_ACCESS_KEY".to_owned(),
+            None if profiles.is_ok_and(|it| it.get("sso_role_name").is_some()) => {
+                "the profile uses single sign-on, so run `aws sso login`".to_owned()
+            }
+            None => {
+                "set SQUORUM_S3_ACCESS_KEY_ID and SQUORUM_S3_SECRET_ACCESS_KEY, or AWS_PROFILE \
+                     (--profile applies only to the cluster)"
+                    .to_owned()
+            }
         };
         Err(CredentialsError::provider_error(format!(
             "no credentials for S3 were found ({reason}); {advice}"
