@@ -30,6 +30,8 @@ pub struct QueuePlan {
     pub attributes: QueueAttributes,
     /// The only source queue if this is a dead-letter queue.
     pub source: Option<QueueNumber>,
+    /// Whether the shards follow from the queue's ID, as they did before replication factors.
+    pub has_computed_shards: bool,
 }
 
 impl QueuePlan {
@@ -38,6 +40,7 @@ impl QueuePlan {
             name: queue_name(name),
             attributes,
             source: None,
+            has_computed_shards: false,
         }
     }
 

@@ -6,8 +6,9 @@ use super::keys::{Encryption, KMS_KEY};
 use super::plan::Plan;
 use crate::history::{QueueNumber, QueuePlan};
 
-/// A client passes the jobs in this queue on to [`PASSED`], which has no consumer in the source.
-pub(super) const JOBS: QueueNumber = 0;
+/// This queue is empty in every backup, and has the same ID and shards as one of the target's own.
+/// A long poll on that one keeps waiting throughout the restore, and is then woken.
+pub(super) const UNUSED: QueueNumber = 0;
 pub(super) const PASSED: QueueNumber = 1;
 /// A move task returns the messages in this dead-letter queue to [`FAILING`].
 pub(super) const DEAD: QueueNumber = 2;
@@ -22,8 +23,10 @@ pub(super) const HELD: QueueNumber = 8;
 pub(super) const HELD_FIFO: QueueNumber = 9;
 /// This queue never has a consumer, so only its retention period can empty it.
 pub(super) const EXPIRING: QueueNumber = 10;
+/// A client passes the jobs in this queue on to [`PASSED`], which has no consumer in the source.
+pub(super) const JOBS: QueueNumber = 11;
 /// The queues from this number on are created just before a backup.
-pub(super) const FIRST_LATE: QueueNumber = 11;
+pub(super) const FIRST_LATE: QueueNumber = 12;
 
 /// Returns a queue with a short visibility timeout, whose type follows from its name.
 pub(crate) fn queue(name: &str) -> QueuePlan {
@@ -38,7 +41,7 @@ pub(crate) fn queue(name: &str) -> QueuePlan {
 
 pub(super) fn of_source(plan: &Plan) -> Vec<QueuePlan> {
     let names: [&str; FIRST_LATE] = [
-        "jobs",
+        "unused",
         "passed",
         "dead",
         "failing",
@@ -49,12 +52,14 @@ pub(super) fn of_source(plan: &Plan) -> Vec<QueuePlan> {
         "held",
         "held.fifo",
         "expiring",
+        "jobs",
     ];
     let mut queues = Vec::from(names.map(queue));
     for (source, dead) in [(FAILING, DEAD), (FAILING_FIFO, DEAD_FIFO)] {
         let (before, rest) = queues.split_at_mut(source);
         rest[0].redrive_to(source, &mut before[dead], 1);
     }
+    queues[UNUSED].has_computed_shards = true;
     queues[DELAYED_FIFO].attributes.delay_seconds = 2;
     queues[EXPIRING].attributes.message_retention_seconds = 3;
     if plan.encryption == Encryption::Kms {

@@ -5,6 +5,7 @@
 //! [`front_end`] alone.
 
 pub(crate) mod body;
+mod computed_shards;
 pub(crate) mod front_end;
 mod gateways;
 mod receiving;
@@ -171,6 +172,7 @@ impl<Layer> Client<Layer> {
     /// Records why a call failed, unless the operator has taken its node out of service.
     fn record_failure(&self, interval: Interval, error: impl fmt::Display) {
         if self.cluster.gateways.contains(self.called) {
+            self.event(format_args!("{error}"));
             let text = format!("node{} returned: {error}", self.called + 1);
             self.history().failures.push((interval, text));
         }

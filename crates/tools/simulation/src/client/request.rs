@@ -15,6 +15,7 @@ use squorum_types::service::{
 };
 use tokio::sync::oneshot;
 
+use super::computed_shards;
 use super::front_end::{self, FoundQueue, Topic, arn_of, caller, find, visibility_change};
 use crate::endpoint::{CallResult, Endpoint, respond};
 use crate::history::QueuePlan;
@@ -65,6 +66,9 @@ fn serving(node: &ManagedNode) -> Result<&Gateway, ServiceError> {
 }
 
 pub(crate) fn create(queue: QueuePlan) -> ServiceRequest<()> {
+    if queue.has_computed_shards {
+        return Request::new(async |node| computed_shards::create(&node, queue).await);
+    }
     on_gateway(async |gateway| {
         let created = front_end::create(gateway, queue.name, queue.attributes);
         created.await.map(drop)

@@ -61,6 +61,17 @@ pub(super) fn check(
     violations
 }
 
+/// Finds the messages that were received from a queue although they were sent only to others.
+pub(super) fn misplaced(messages: &BTreeMap<(QueueNumber, Tag), Message<'_>>) -> Vec<Violation> {
+    let (unsent, sent): (Vec<_>, Vec<_>) = messages.iter().partition(|it| it.1.sends.is_empty());
+    let violations = unsent.into_iter().filter_map(|((queue, tag), _)| {
+        let ((other, _), _) = sent.iter().find(|((_, other), _)| other == tag)?;
+        let text = format!("message {} of queue {other} came from queue {queue}", tag.0);
+        Some(Violation::new(Rule::Misplaced, text))
+    });
+    violations.collect()
+}
+
 /// Returns `true` if a message existed under two different IDs at the same time.
 ///
 /// A redrive gives the message a new ID, so seeing several IDs is not an error in itself. However,

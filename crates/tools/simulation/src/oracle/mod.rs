@@ -66,6 +66,7 @@ pub fn check(history: &History, rules: &OracleOptions) -> Vec<Violation> {
         violations.extend(delivery::check(*key, message, rules));
         violations.extend(dead_letters::check(*key, message, history, rules));
     }
+    violations.extend(existence::misplaced(&messages));
     violations.extend(fifo::check(&messages));
     violations.extend(visible::check(history, &messages, rules));
     violations.extend(topics::check(history, &messages));

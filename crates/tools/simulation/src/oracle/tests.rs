@@ -118,6 +118,18 @@ fn acknowledged_or_received_messages_must_not_be_lost() {
 }
 
 #[test]
+fn a_message_must_come_from_its_own_queue() {
+    let elsewhere = Sent {
+        queue: 1,
+        outcome: SendOutcome::Unknown,
+        ..sent(1, 0, None)
+    };
+    let mut history = history(vec![elsewhere], vec![], vec![]);
+    consume(&mut history, 1, 100);
+    assert_eq!(broken(&history), [Rule::Invented, Rule::Misplaced]);
+}
+
+#[test]
 fn only_sent_messages_may_be_received() {
     let first = received(1, 1, 100, None);
     let delete = deleted(&first, 200);

@@ -11,7 +11,7 @@ use tokio::task::JoinSet;
 
 use super::{Client, FIFO_TOPIC};
 use crate::backups::check;
-use crate::backups::queues::{EXPIRING, JOBS, queue};
+use crate::backups::queues::{EXPIRING, JOBS, UNUSED, queue};
 use crate::client::front_end::{Topic, caller, confirm, find, poll};
 use crate::client::request;
 use crate::history::QueueNumber;
@@ -44,6 +44,7 @@ pub(in crate::backups) async fn run(mut client: Client) {
     };
     client.record().restore = Some(restore.clone());
     let mut own = Vec::from(OWN_QUEUES.map(queue));
+    own[UNUSED].has_computed_shards = true;
     for queue in &own {
         client.create(queue).await;
     }
@@ -95,7 +96,7 @@ async fn poll_own(mut client: Client, name: &QueueName, is_restored: &Cell<bool>
         .queues
         .iter()
         .position(|it| it.name == *name);
-    let long_poll = || poll(2, 4, Some(1));
+    let long_poll = || poll(2, 8, Some(1));
     while !is_restored.get() {
         let (own, began_ms) = (name.clone(), client.now_ms());
         let receive = async move |gateway: &Gateway| {
@@ -116,6 +117,8 @@ async fn poll_own(mut client: Client, name: &QueueName, is_restored: &Cell<bool>
             }
         }));
         let received = received.await;
+        let count = received.as_ref().map(|found| found.as_ref().map(Vec::len));
+        client.event(format_args!("polled {name} since {began_ms}: {count:?}"));
         client.record().count("polls during restores", 1);
         match (received, restored) {
             (Some(Some(messages)), Some(queue)) => {

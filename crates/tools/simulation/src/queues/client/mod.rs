@@ -1,7 +1,6 @@
 //! The workload of the `queues` layer. Its clients create the queues and then send, receive, delete
 //! and count messages through randomly chosen nodes.
 
-mod computed_shards;
 mod consumer;
 mod idle_poll;
 mod mover;
@@ -88,14 +87,9 @@ impl Client {
     }
 
     async fn create_as_planned(&mut self, queue: &QueuePlan) {
-        if !self.shared.plan.has_computed_shards {
-            return self.create(queue).await;
-        }
-        let request = || {
-            let queue = queue.clone();
-            Request::new(async |node| computed_shards::create(&node, queue).await)
-        };
-        self.insist(request).await;
+        let mut queue = queue.clone();
+        queue.has_computed_shards = self.shared.plan.has_computed_shards;
+        self.create(&queue).await;
     }
 }
 

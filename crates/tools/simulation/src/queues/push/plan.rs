@@ -127,6 +127,7 @@ impl PushPlan {
                 }
             },
             source: None,
+            has_computed_shards: false,
         };
         let policy = RedrivePolicy {
             text: String::new(),

@@ -9,9 +9,11 @@ use squorum_node::error::unexpected_outcome;
 use squorum_types::service::ServiceError;
 use squorum_types::{DeduplicationScope, QueueArn};
 
-use crate::client::front_end::arn_of;
+use super::front_end::arn_of;
 use crate::history::QueuePlan;
-use crate::queues::SHARDS;
+
+/// The number of partitions, which is the number of shards in the layers that have such queues.
+const PARTITIONS: u16 = 3;
 
 /// Creates a queue that computes its shards from its ID.
 pub(super) async fn create(node: &ManagedNode, queue: QueuePlan) -> Result<(), ServiceError> {
@@ -31,7 +33,7 @@ pub(super) async fn create(node: &ManagedNode, queue: QueuePlan) -> Result<(), S
         },
         partition_count: match fifo.map(|it| it.deduplication_scope) {
             Some(DeduplicationScope::Queue) => 1,
-            _ => SHARDS,
+            _ => PARTITIONS,
         },
         shards: Vec::new(),
         attributes: queue.attributes,
