@@ -5,13 +5,14 @@ import re
 import shutil
 from collections.abc import Callable, Iterator
 
-from playwright.sync_api import Browser, Locator, Request, expect, sync_playwright
+from playwright.sync_api import Browser, Error, Locator, Request, Response, expect, sync_playwright
 
 from squorum_tests.repository import ROOT
 from squorum_tests.sqs.access_keys import AccessKey
 from squorum_tests.sqs.client import ACCOUNT, REGION
 
 AXE = ROOT / "console/node_modules/axe-core/axe.min.js"
+LAUNCHER = ROOT / "cluster-tests/squorum_tests/browser/isolated_chromium.py"
 # This only detects hangs, so it is long enough for a loaded machine.
 TIMEOUT_MS = 60_000
 # A name for the loopback address. Unlike that address, it is not a secure context for the browser.
@@ -29,19 +30,21 @@ RUN_AXE = """async () => {
 FINISH_ANIMATIONS = """() => document.getAnimations()
     .filter((it) => it.effect.getComputedTiming().endTime < Infinity)
     .forEach((it) => it.finish())"""
+VISIBLE_TEXT = "(document.querySelector('dialog[open]') ?? document.body).innerText"
+FAILED_REQUESTS_SHOWN = 10
+CHARACTERS_SHOWN = 2000
 OVERFLOW = "document.documentElement.scrollWidth - document.documentElement.clientWidth"
 
 
 @contextlib.contextmanager
 def chromium() -> Iterator[Browser]:
     """Starts the system's Chromium. Playwright's own browsers are never downloaded."""
-    program = shutil.which("chromium")
-    assert program, "Chromium is missing; run scripts/install-test-tools"
+    assert shutil.which("chromium"), "Chromium is missing; run scripts/install-test-tools"
     assert AXE.exists(), "axe-core is missing; run scripts/console install"
     expect.set_options(timeout=TIMEOUT_MS)
     arguments = [f"--host-resolver-rules={RESOLVER_RULES}", "--no-proxy-server"]
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=program, args=arguments)
+        browser = playwright.chromium.launch(executable_path=LAUNCHER, args=arguments)
         yield browser
         browser.close()
 
@@ -66,11 +69,14 @@ class Console:
         self.requests: list[Request] = []
         # Script errors, alerts, policy violations and requests that leave `base`.
         self.incidents: list[str] = []
+        self._failed_requests: list[str] = []
         self.context = browser.new_context(viewport={"width": 1280, "height": 800})
         self.context.set_default_timeout(TIMEOUT_MS)
         self.context.expose_function("reportIncident", lambda text: self.incidents.append(text))
         self.context.add_init_script(REPORT_VIOLATIONS)
         self.context.on("request", self._record)
+        self.context.on("requestfailed", lambda it: self._record_failure(it, it.failure))
+        self.context.on("response", self._record_response)
         self.page = self.context.new_page()
         self.page.on("pageerror", lambda error: self.incidents.append(f"script error: {error}"))
         self.page.on("dialog", lambda dialog: self.incidents.append(f"alert: {dialog.message}"))
@@ -81,6 +87,20 @@ class Console:
         self.requests.append(request)
         if not request.url.startswith((f"{self.base}/", "blob:", "data:")):
             self.incidents.append(f"request to {request.url}")
+
+    def _record_response(self, response: Response) -> None:
+        if not response.ok:
+            self._record_failure(response.request, response.status)
+
+    def _record_failure(self, request: Request, reason: object) -> None:
+        self._failed_requests.append(f"{request.method} {request.url}: {reason}")
+
+    def describe(self) -> str:
+        """Returns the latest requests that failed, and the text of the open dialog or the page."""
+        lines = self._failed_requests[-FAILED_REQUESTS_SHOWN:]
+        with contextlib.suppress(Error):
+            lines.append(self.page.evaluate(VISIBLE_TEXT)[:CHARACTERS_SHOWN])
+        return "\n".join(lines)
 
     def open(self, route: str = "") -> None:
         self.page.goto(f"{self.base}/console/#/{route}")

@@ -11,10 +11,22 @@ from squorum_tests.browser.servers import PREFIX, prefix_proxy
 from squorum_tests.programs.function import ERROR, Function, write_configuration
 from squorum_tests.sqs.access_keys import ROOT
 
+CONSOLES = pytest.StashKey[list[Console]]()
+
 
 def pytest_itemcollected(item):
     """One worker runs all of these tests, so that only one browser runs at a time."""
     item.add_marker(pytest.mark.xdist_group("console"))
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(item, call):
+    """A failed test shows the state of its consoles."""
+    report = yield
+    if report.failed and call.when == "call":
+        for console in item.stash.get(CONSOLES, []):
+            report.sections.append((f"console at {console.base}", console.describe()))
+    return report
 
 
 # Playwright runs an event loop in the test's thread, so it must stop before other tests start.
@@ -25,9 +37,9 @@ def browser():
 
 
 @pytest.fixture
-def open_console(browser):
+def open_console(request, browser):
     """Makes a console for a node, either directly or by name through a proxy with a path prefix."""
-    consoles: list[Console] = []
+    consoles = request.node.stash.setdefault(CONSOLES, [])
     with contextlib.ExitStack() as stack:
 
         def make(node, is_proxied: bool = False) -> Console:
