@@ -9,7 +9,8 @@ use super::restored::Restore;
 use super::*;
 use crate::environment::EPOCH_MS;
 use crate::history::{
-    CallNumber, Changed, Counted, EmptyReceive, Interval, ReceiveUnknown, SendOutcome, Sent, Tag,
+    CallNumber, Changed, Counted, EmptyReceive, Interval, Published, ReceiveUnknown, SendOutcome,
+    Sent, Tag,
 };
 
 const OPTIONS: OracleOptions = OracleOptions {
@@ -519,6 +520,31 @@ fn a_restore_has_the_deletes_before_its_backup_and_not_those_after_it() {
         assert_eq!(broken_after_restore(&history), if_missing);
         consume(&mut history, 5, RESTORED_MS);
         assert_eq!(broken_after_restore(&history), if_present);
+    }
+}
+
+#[test]
+fn a_restore_has_all_copies_of_a_publish_or_none() {
+    for (published_ms, consumed_ms, expected) in [
+        (900, 1_050, &[Rule::Lost][..]),
+        (1_020, 1_050, &NONE),
+        (1_020, RESTORED_MS, &[Rule::Lost]),
+    ] {
+        let publish = sent(5, published_ms, None);
+        let copies = [0, 1].map(|queue| Sent {
+            queue,
+            outcome: publish.outcome.clone().unconfirmed(),
+            ..publish.clone()
+        });
+        let mut history = history(copies.to_vec(), vec![], vec![]);
+        history.publishes.push(Published {
+            tag: publish.tag,
+            queues: vec![0, 1],
+            interval: publish.interval,
+            outcome: publish.outcome,
+        });
+        consume(&mut history, 5, consumed_ms);
+        assert_eq!(broken_after_restore(&history), expected);
     }
 }
 

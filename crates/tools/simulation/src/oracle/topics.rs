@@ -17,29 +17,22 @@ pub(crate) fn missing_copies(
     history: &History,
     messages: &Messages<'_>,
 ) -> Vec<(QueueNumber, Tag)> {
-    let is_missing = |copy: &_| {
-        messages.get(copy).is_none_or(|it: &Message<'_>| {
-            it.receives.is_empty() && it.may_be_deleted_ms().is_none()
-        })
+    let was_received = |copy| {
+        messages
+            .get(&copy)
+            .is_some_and(|it| !it.receives.is_empty())
     };
-    let mut missing_copies = Vec::new();
-    for Published {
-        tag,
-        queues,
-        outcome,
-        ..
-    } in &history.publishes
-    {
-        let missing: Vec<_> = queues
-            .iter()
-            .map(|queue| (*queue, *tag))
-            .filter(is_missing)
-            .collect();
-        if missing.len() < queues.len() || outcome.is_acknowledged() {
-            missing_copies.extend(missing);
+    // After a restore, the history has the deletes that may be in the backup, but not their receives.
+    // Such a delete explains a missing copy, but does not show that the publish is in the backup.
+    let may_be_deleted = |copy| messages.get(&copy).and_then(Message::may_be_deleted_ms);
+    let mut missing = Vec::new();
+    for publish in &history.publishes {
+        let copies = publish.queues.iter().map(|queue| (*queue, publish.tag));
+        if publish.outcome.is_acknowledged() || copies.clone().any(was_received) {
+            missing.extend(copies.filter(|it| !was_received(*it) && may_be_deleted(*it).is_none()));
         }
     }
-    missing_copies
+    missing
 }
 
 pub(super) fn check(history: &History, messages: &Messages<'_>) -> Vec<Violation> {
