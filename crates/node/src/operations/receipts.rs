@@ -2,6 +2,7 @@
 //! their batch forms.
 
 use std::collections::BTreeMap;
+use std::iter;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -11,10 +12,11 @@ use squorum_proto::queue::{ChangeVisibility, Delete, DeliveryReference, Visibili
 use squorum_types::cause::{Cause, CauseKind};
 use squorum_types::controls::Controls;
 use squorum_types::service::{ChangeVisibilityEntry, MessageError, QueueInfo, ServiceError};
-use squorum_types::{PartitionId, QueueId, ReceiptHandle, lease_handle};
+use squorum_types::{PartitionId, QueueId, ReceiptHandle, lease_handle, restore_of_version};
 
 use super::execute::{entry_results, message_error};
 use crate::encryption::encode_cause;
+use crate::error::unavailable;
 use crate::operations::Gateway;
 use crate::shards::{Proposal, SharedEntry};
 
@@ -33,8 +35,7 @@ impl Gateway {
         queue: &Arc<QueueInfo>,
         handles: &[String],
     ) -> Result<Results, ServiceError> {
-        let handles = handles.iter().map(String::as_str);
-        let (by_partition, results) = self.group_handles(queue, handles)?;
+        let (by_partition, results) = self.decode_handles(queue, handles).await?;
         let calls = by_partition
             .into_iter()
             .map(|(partition, entries)| async move {
@@ -79,17 +80,51 @@ impl Gateway {
     /// Decodes receipt handles and groups them by partition.
     ///
     /// The returned results already contain an error for each handle that is invalid or belongs to
-    /// another queue.
-    pub(super) fn group_handles<'a>(
+    /// another queue. Clients do not retry those errors, so they need an up-to-date replica: another
+    /// node may have issued the handle with a key, or for a queue, that this node does not know yet.
+    async fn decode_handles(
         &self,
         queue: &QueueInfo,
-        handles: impl Iterator<Item = &'a str>,
+        handles: &[impl AsRef<str>],
+    ) -> Result<(ByPartition, Results), ServiceError> {
+        let (by_partition, mut results) = self.decode_locally(queue, handles)?;
+        let is_accepted = |(handle, result): (&str, &Result<(), MessageError>)| {
+            result.is_ok() || handle == lease_handle::PROBE
+        };
+        if iter::zip(handles.iter().map(AsRef::as_ref), &results).all(is_accepted) {
+            return Ok((by_partition, results));
+        }
+        let Err(error) = Box::pin(self.confirm_not_replaced(queue)).await else {
+            return self.decode_locally(queue, handles);
+        };
+        for result in results.iter_mut().filter(|result| result.is_err()) {
+            *result = Err(message_error(&error));
+        }
+        Ok((by_partition, results))
+    }
+
+    /// Brings the local replica up to date. Fails with an error that clients retry if `queue` has
+    /// been deleted or restored, because its name may now refer to another queue.
+    async fn confirm_not_replaced(&self, queue: &QueueInfo) -> Result<(), ServiceError> {
+        self.node.meta.catch_up().await?;
+        match self.node.meta.live_queue(queue.id)? {
+            Some(it) if restore_of_version(it.version) == restore_of_version(queue.version) => {
+                Ok(())
+            }
+            _ => Err(unavailable("the queue has been replaced")),
+        }
+    }
+
+    fn decode_locally(
+        &self,
+        queue: &QueueInfo,
+        handles: &[impl AsRef<str>],
     ) -> Result<(ByPartition, Results), ServiceError> {
         let keys = self.node.cluster_keys.receipt_handle_keys()?;
         let mut by_partition = ByPartition::new();
         let mut results = Vec::new();
-        for (position, text) in handles.enumerate() {
-            match keys.decode(text, || self.node.meta.wall()) {
+        for (position, text) in handles.iter().enumerate() {
+            match keys.decode(text.as_ref(), || self.node.meta.wall()) {
                 Some(handle) if handle.partition.queue == queue.id => {
                     let ReceiptHandle {
                         partition,
@@ -136,7 +171,8 @@ impl Gateway {
         let leased = |position: usize| lease_handle::receipt_handle(&entries[position].handle);
         let handles = entries.iter().enumerate();
         let handles = handles.map(|(position, entry)| leased(position).unwrap_or(&entry.handle));
-        let (by_partition, mut results) = self.group_handles(queue, handles)?;
+        let handles = Vec::from_iter(handles);
+        let (by_partition, mut results) = self.decode_handles(queue, &handles).await?;
         for (entry, result) in entries.iter().zip(&mut results) {
             if entry.handle == lease_handle::PROBE {
                 *result = Ok(());
