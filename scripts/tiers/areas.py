@@ -128,6 +128,7 @@ AREAS = {
             "oidc",
             "pipeline",
             "policy",
+            "rsa",
             "sigv4",
             "tls",
         ],

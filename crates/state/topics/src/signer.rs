@@ -1,13 +1,9 @@
 use std::fmt;
 
-use aws_lc_rs::rand::SystemRandom;
-use aws_lc_rs::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
 use md5::{Digest, Md5};
 use rcgen::{CertificateParams, DistinguishedName, DnType, KeyPair, PKCS_RSA_SHA256};
-use rsa::pkcs8::DecodePrivateKey;
-use rsa::signature::{SignatureEncoding, Signer as _};
-use sha1::Sha1;
 use squorum_proto::topic::{Signature, SigningKey};
+use squorum_rsa::{self as rsa, PrivateKey};
 use thiserror::Error;
 
 /// The SNS signature version, which selects the digest algorithm used with RSA.
@@ -23,8 +19,7 @@ pub struct SigningError(String);
 
 /// Signs notifications with the cluster's key.
 pub struct Signer {
-    with_sha1: rsa::pkcs1v15::SigningKey<Sha1>,
-    with_sha256: RsaKeyPair,
+    key: PrivateKey,
     /// The signing certificate in PEM format.
     pub certificate: String,
     /// The URL path at which the SQS port serves the certificate.
@@ -58,10 +53,8 @@ impl Signer {
     }
 
     pub fn new(key: &SigningKey) -> Result<Signer, SigningError> {
-        let private_key = rsa::PrivateKey::from_pkcs8_der(&key.private_key).map_err(failed)?;
         Ok(Signer {
-            with_sha1: rsa::pkcs1v15::SigningKey::new(private_key),
-            with_sha256: RsaKeyPair::from_pkcs8(&key.private_key).map_err(failed)?,
+            key: PrivateKey::from_pkcs8(&key.private_key).map_err(failed)?,
             certificate: key.certificate.clone(),
             certificate_path: Signer::path_of(&key.certificate),
         })
@@ -72,20 +65,11 @@ impl Signer {
         version: SignatureVersion,
         text: &str,
     ) -> Result<Signature, SigningError> {
-        let value = match version {
-            SignatureVersion::Sha1 => self
-                .with_sha1
-                .try_sign(text.as_bytes())
-                .map_err(failed)?
-                .to_vec(),
-            SignatureVersion::Sha256 => {
-                let (key, random) = (&self.with_sha256, SystemRandom::new());
-                let mut value = vec![0; key.public_modulus_len()];
-                key.sign(&RSA_PKCS1_SHA256, &random, text.as_bytes(), &mut value)
-                    .map_err(failed)?;
-                value
-            }
+        let digest = match version {
+            SignatureVersion::Sha1 => rsa::Digest::Sha1,
+            SignatureVersion::Sha256 => rsa::Digest::Sha256,
         };
+        let value = self.key.sign(digest, text.as_bytes()).map_err(failed)?;
         Ok(Signature {
             version: version as u32,
             value: value.into(),
