@@ -161,7 +161,7 @@ lint: ## check formatting, Python lints and types, the web console, CI workflows
 	$(SQUORUM_VENV)/bin/mypy --strict scripts/folder_cycles.py scripts/ceilings.py
 	$(SQUORUM_VENV)/bin/mypy --strict scripts/tiers
 	$(SQUORUM_VENV)/bin/mypy --strict scripts/planted_bugs
-	MYPYPATH=cluster-tests $(SQUORUM_VENV)/bin/mypy --strict --follow-imports=silent scripts/bench-peers/comparison
+	MYPYPATH=cluster-tests $(SQUORUM_VENV)/bin/mypy --strict --follow-imports=silent scripts/bench-peers/comparison scripts/bench-peers/features
 	scripts/console check
 
 .PHONY: clippy

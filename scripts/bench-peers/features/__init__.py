@@ -1,0 +1,1 @@
+"""Times each feature of Squorum beside a baseline from the same run."""
