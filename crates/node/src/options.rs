@@ -69,7 +69,7 @@ pub struct NodeOptions {
     pub checkpoint: CheckpointOptions,
     pub rebalance: RebalanceOptions,
     /// Maximum rate at which this node sends snapshots, across all groups.
-    pub snapshot_bytes_per_second: u64,
+    pub snapshot_bytes_per_second_max: Option<u64>,
     /// Maximum total size of pending sends, across all shards. Sends that would exceed this limit
     /// are rejected.
     pub send_bytes_max: usize,
@@ -187,7 +187,7 @@ impl NodeOptions {
                 log_bytes_kept: 256 << 20,
             },
             rebalance: RebalanceOptions::default(),
-            snapshot_bytes_per_second: 16 << 20,
+            snapshot_bytes_per_second_max: None,
             send_bytes_max: 64 << 20,
             receives_max: 16 * 1024,
             immediate_recreate_and_purge: false,

@@ -10,6 +10,7 @@ use squorum_identities::ObservedDenials;
 use squorum_log::Log;
 use squorum_meta::{Cluster, ClusterId};
 use squorum_proto::gateway::StalledMove;
+use squorum_shares::BackgroundPacer;
 use squorum_store::StateStore;
 use squorum_types::{Entropy, QueueId};
 
@@ -50,6 +51,7 @@ pub struct Subsystems {
     pub disks: Arc<DiskAdmission>,
     pub damage: Arc<Damage>,
     pub quotas: Arc<AccountQuotas>,
+    pub pacer: BackgroundPacer,
     pub metrics: Arc<NodeMetrics>,
     pub traffic: Arc<Traffic>,
     /// The requests that this node would deny if authentication were enabled.
@@ -111,6 +113,7 @@ impl Subsystems {
             log: parts.log.clone(),
             damage: Arc::clone(&parts.damage),
             quotas: Arc::clone(&parts.quotas),
+            pacer: parts.pacer.clone(),
             metrics: Arc::clone(&parts.metrics),
             traffic: Arc::default(),
             denials: Arc::default(),

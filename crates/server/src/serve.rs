@@ -331,7 +331,7 @@ async fn start(
         cores: u16::try_from(cores()).unwrap_or(u16::MAX),
         quotas: configuration.limits.quotas,
         checkpoint,
-        snapshot_bytes_per_second: configuration.snapshot_bytes_per_second,
+        snapshot_bytes_per_second_max: configuration.snapshot_bytes_per_second_max,
         immediate_recreate_and_purge: configuration.immediate_recreate_and_purge,
         ..defaults
     };

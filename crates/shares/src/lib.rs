@@ -1,6 +1,7 @@
-//! A semaphore that divides its capacity fairly between accounts and their principals.
+//! Divides a node's capacity. A [`BackgroundPacer`] gives background work what clients leave, and a
+//! [`Pool`] is a semaphore that is fair to accounts and their principals.
 //!
-//! A [`Pool`] follows two rules, and never takes back what it has granted:
+//! A pool follows two rules, and never takes back what it has granted:
 //!
 //! 1. A principal may hold at most nine times as much as remains free. Alone, it can therefore use
 //!    nine tenths of the pool, and several busy principals converge on equal shares.
@@ -9,7 +10,11 @@
 //!
 //! See [ADR 34](../../../docs/internals/adr/0034-fair-shares.md).
 
+mod background;
 mod holdings;
 mod pool;
+mod spare_rate;
 
+pub use self::background::{BackgroundPacer, PacedJob};
 pub use self::pool::{Membership, Pool, Share};
+pub use self::spare_rate::{INTERVAL, RATE_MIN};

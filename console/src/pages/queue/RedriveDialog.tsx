@@ -156,7 +156,7 @@ export function RedriveDialog({ queue }: { queue: Resource }) {
               scope={queue}
               {...bind("destination")}
             />
-            <Field label="Messages per second" placeholder="500" range={[1, 500]} {...bind("rate")} />
+            <Field label="Messages per second" placeholder="Automatic" range={[1, 500]} {...bind("rate")} />
           </div>
           <p>
             <a href={queueHref(queue, "causes")} onClick={closeDialog}>

@@ -29,6 +29,7 @@ use squorum_node::replicas::{GroupParts, StorageFormats};
 use squorum_node::restore_fence::RestoreFence;
 use squorum_node::{Gateway, Groups, Subsystems};
 use squorum_peer::Peers;
+use squorum_shares::BackgroundPacer;
 use squorum_store::StateStore;
 use squorum_types::{Clock, Entropy};
 use tokio::sync::watch;
@@ -111,6 +112,7 @@ struct Starting {
     incarnations: Incarnations,
     peers: Peers,
     transport: Arc<RaftTransport>,
+    pacer: BackgroundPacer,
     damage: Arc<Damage>,
     gateway: WeakGateway,
     started: StartedNode,
@@ -145,6 +147,7 @@ impl Starting {
             entropy: Arc::clone(&self.entropy),
             on_fatal: FatalHook::new(move |error| on_fatal(error.to_string())),
             transport: Arc::clone(&self.transport),
+            pacer: self.pacer.clone(),
             view: joined.view.clone(),
             membership: joined.membership.clone(),
             fence: RestoreFence::default(),

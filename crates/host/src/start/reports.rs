@@ -14,7 +14,9 @@ use squorum_log::LogId;
 use squorum_node::KmsOptions;
 use squorum_node::replicas::Digests;
 use squorum_peer::PeerTls;
-use squorum_proto::cluster::{EncryptionReport, ScrubReport, ShardLoad, ShardSize, SpaceReport};
+use squorum_proto::cluster::{
+    ClientLatency, EncryptionReport, ScrubReport, ShardLoad, ShardSize, SpaceReport,
+};
 use squorum_proto::push::PushReport;
 use squorum_store::Store;
 use squorum_types::{GroupId, NodeId};
@@ -113,6 +115,10 @@ impl ReportSource for Reports {
         let file = self.master_keys.as_ref();
         file.map(|file| file.keys().names().map(str::to_owned).collect())
             .unwrap_or_default()
+    }
+
+    fn client_latency(&self) -> Option<ClientLatency> {
+        Some(self.started.get()?.pacer.client_latency())
     }
 
     fn load(&self) -> Vec<ShardLoad> {

@@ -14,6 +14,7 @@ use squorum_node::error::NodeError;
 use squorum_node::operations::{LeaderService, Management, StartingMeta, WeakGateway};
 use squorum_node::options::NodeOptions;
 use squorum_peer::{Peers, Services};
+use squorum_shares::BackgroundPacer;
 
 use super::Starting;
 use super::reports::Reports;
@@ -41,7 +42,9 @@ impl Starting {
             peers.set_incarnation(start);
         }
         let incarnations = Incarnations::open(&parts.store, &parts.log, &peers, options.apply_on)?;
-        let transport = RaftTransport::new(peers.clone(), options.snapshot_bytes_per_second);
+        let pacer = BackgroundPacer::default();
+        let snapshots = pacer.job(0..=options.snapshot_bytes_per_second_max.unwrap_or(u64::MAX));
+        let transport = RaftTransport::new(peers.clone(), snapshots);
         transport.set_leader_gate(incarnations.histories.clone());
         let (gateway, starting_meta) = (WeakGateway::default(), StartingMeta::default());
         let reporter = Reporter {
@@ -88,6 +91,7 @@ impl Starting {
             incarnations,
             peers,
             transport,
+            pacer,
             damage,
             gateway,
             started,

@@ -6,6 +6,7 @@
 //! Tasks run on every node, so a task for a leader must check its role. Leadership can change at
 //! any time, so such a task must also tolerate repeating work that another node has started.
 
+mod background_pacer;
 mod checkpointer;
 mod confirmer;
 mod controller;
@@ -49,6 +50,7 @@ use crate::node::Node;
 /// process has been a member of the cluster with this data directory.
 pub(crate) fn spawn_all(running: &Arc<Node>, is_restart: bool) {
     let (tasks, node) = (&running.tasks, || Arc::clone(running));
+    tasks.spawn("background-pacer", background_pacer::run(node()));
     tasks.spawn("checkpointer", checkpointer::run(node()));
     tasks.spawn("confirmer", confirmer::run(node()));
     tasks.spawn("controller", controller::run(node()));

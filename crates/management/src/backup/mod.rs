@@ -54,7 +54,10 @@ pub struct Backups {
 
 impl Backups {
     pub(crate) fn new(node: Arc<Node>, monitor: Arc<Monitor>) -> Backups {
-        let snapshots = Arc::new(HeldSnapshots::new(node.apply_on));
+        let snapshots = Arc::new(HeldSnapshots::new(
+            node.apply_on,
+            node.pacer.job(0..=u64::MAX),
+        ));
         Backups {
             node,
             monitor,

@@ -11,6 +11,7 @@ use squorum_consensus::ApplyOn;
 use squorum_host::Node;
 use squorum_node::damage::RepairOutcome;
 use squorum_proto::gateway::{ChunksRequest, ListChunksResponse, ListedChunk, ReadChunkResponse};
+use squorum_shares::PacedJob;
 use squorum_store::{StoreError, View};
 use squorum_types::GroupId;
 use tokio::sync::Semaphore;
@@ -28,6 +29,8 @@ const ABANDONED_AFTER: Duration = Duration::from_secs(30);
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum number of chunks in one response to `ListChunks`.
 const PAGE_CHUNKS: usize = 8;
+/// Maximum size of the listed chunks that a snapshot keeps, so that reading them needs no second scan.
+const LISTED_BYTES_MAX: usize = 24 << 20;
 /// Maximum number of concurrent reads, which limits the CPU time that backups take from clients.
 const READS_MAX: usize = 2;
 
@@ -42,6 +45,7 @@ pub(crate) struct HeldSnapshots {
     pub(crate) apply_on: ApplyOn,
     held: Mutex<VecDeque<Held>>,
     reads: Semaphore,
+    job: PacedJob,
 }
 
 struct Held {
@@ -53,14 +57,39 @@ struct Held {
     /// The groups that may be read from the snapshot.
     groups: Vec<GroupId>,
     used_at: Instant,
+    /// The chunks that were listed last and have not been read, from oldest to newest.
+    listed: VecDeque<(GroupId, Piece)>,
+}
+
+impl Held {
+    fn keep_listed(&mut self, group: GroupId, piece: Piece) {
+        self.listed.push_back((group, piece));
+        while self
+            .listed
+            .iter()
+            .map(|it| it.1.contents.len())
+            .sum::<usize>()
+            > LISTED_BYTES_MAX
+        {
+            self.listed.pop_front();
+        }
+    }
+
+    /// Returns a listed chunk. Chunks are read in order, so the ones before it are not needed.
+    fn take_listed(&mut self, group: GroupId, start: &[u8]) -> Option<Piece> {
+        let position = (self.listed.iter()).position(|it| it.0 == group && it.1.start == start)?;
+        self.used_at = Instant::now();
+        self.listed.drain(..=position).next_back().map(|it| it.1)
+    }
 }
 
 impl HeldSnapshots {
-    pub(crate) fn new(apply_on: ApplyOn) -> HeldSnapshots {
+    pub(crate) fn new(apply_on: ApplyOn, job: PacedJob) -> HeldSnapshots {
         HeldSnapshots {
             apply_on,
             held: Mutex::default(),
             reads: Semaphore::new(READS_MAX),
+            job,
         }
     }
 
@@ -96,6 +125,7 @@ impl HeldSnapshots {
             groups,
             paused: Some(paused),
             used_at: Instant::now(),
+            listed: VecDeque::new(),
         });
         let snapshots = Arc::downgrade(self);
         tokio::spawn(async move {
@@ -117,6 +147,7 @@ impl HeldSnapshots {
             } else if held.used_at.elapsed() >= IDLE_TIMEOUT {
                 held.read = Err(RELEASED);
             }
+            held.listed.retain(|_| held.read.is_ok());
             held.read.is_ok()
         });
         is_kept == Ok(true)
@@ -145,17 +176,23 @@ impl HeldSnapshots {
         node: &Node,
         request: ChunksRequest,
     ) -> ListChunksResponse {
-        let listed = self.read(request, |read, group, start| {
-            let (mut chunks, mut stubs, mut next) = (Vec::new(), Vec::new(), Some(start));
+        let listed = async {
+            let (mut chunks, mut stubs, mut next) =
+                (Vec::new(), Vec::new(), Some(request.start.clone()));
             while let Some(start) = next.take_if(|_| chunks.len() < PAGE_CHUNKS && stubs.is_empty())
-                && let Some((piece, following)) = read(group, &start)?
+                && let Some((piece, following, reference)) =
+                    self.scan(&request, start, Piece::reference).await?
             {
-                let (reference, start) = (Some(piece.reference()), piece.start);
+                let (reference, start) = (Some(reference), piece.start.clone());
                 chunks.push(ListedChunk { reference, start });
-                (stubs, next) = (piece.stubs, Some(following));
+                (stubs, next) = (piece.stubs.clone(), Some(following));
+                self.pace(&piece.contents).await;
+                self.with(&request.snapshot, |it| {
+                    it.keep_listed(GroupId(request.group), piece)
+                })?;
             }
             Ok((chunks, stubs, next))
-        });
+        };
         let ((chunks, stubs, next), failure) = or_failure(listed.await);
         let outcomes = node.gateway().repair(&stubs).await;
         let is_needed =
@@ -169,20 +206,32 @@ impl HeldSnapshots {
     }
 
     pub(crate) async fn read_chunk(&self, request: ChunksRequest) -> ReadChunkResponse {
-        let found = self.read(request, |read, group, start| {
-            Ok(read(group, &start)?
-                .map(|(piece, _)| piece.contents)
-                .unwrap_or_default())
-        });
-        let (chunk, failure) = or_failure(found.await);
+        let (group, start) = (GroupId(request.group), request.start.clone());
+        let found = async {
+            let piece = match self.with(&request.snapshot, |it| it.take_listed(group, &start))? {
+                None => self.scan(&request, start, |_| ()).await?.map(|it| it.0),
+                listed => listed,
+            };
+            Ok(piece.map(|it| it.contents).unwrap_or_default())
+        };
+        let (chunk, failure): (Bytes, _) = or_failure(found.await);
+        self.pace(&chunk).await;
         ReadChunkResponse { chunk, failure }
     }
 
-    async fn read<T: Send + 'static>(
+    /// Listing and reading a chunk each count as half of its size.
+    async fn pace(&self, chunk: &[u8]) {
+        self.job.pace(chunk.len() as u64 / 2).await;
+    }
+
+    /// Reads the chunk at `start` from the snapshot. Returns it with the start of the following chunk,
+    /// and with the result of `describe`, which may block.
+    async fn scan<T: Send + 'static>(
         &self,
-        request: ChunksRequest,
-        work: impl FnOnce(&ReadPiece, GroupId, Bytes) -> Result<T, StoreError> + Send + 'static,
-    ) -> Result<T, String> {
+        request: &ChunksRequest,
+        start: Bytes,
+        describe: fn(&Piece) -> T,
+    ) -> Result<Option<(Piece, Bytes, T)>, String> {
         let group = GroupId(request.group);
         let read = self.with(&request.snapshot, |held| {
             held.used_at = Instant::now();
@@ -192,13 +241,18 @@ impl HeldSnapshots {
             }
         })??;
         let _permit = self.reads.acquire().await;
-        let result = self
-            .apply_on
-            .run(move || work(&*read, group, request.start));
-        result.await.map_err(|error| match error.is_damage() {
-            true => format!("{}: {error}", squorum_backup::DAMAGED_REPLICA),
-            false => error.to_string(),
-        })
+        let result = self.apply_on.run(move || {
+            Ok(read(group, &start)?.map(|(piece, following)| {
+                let description = describe(&piece);
+                (piece, following, description)
+            }))
+        });
+        result
+            .await
+            .map_err(|error: StoreError| match error.is_damage() {
+                true => format!("{}: {error}", squorum_backup::DAMAGED_REPLICA),
+                false => error.to_string(),
+            })
     }
 }
 

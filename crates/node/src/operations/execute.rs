@@ -8,6 +8,7 @@ use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{EntryResult, RejectionReason};
 use squorum_types::service::{MessageError, QueueInfo, ServiceError};
 use squorum_types::{PartitionId, restore_of_version};
+use tokio::time::Instant;
 
 use crate::error::{internal, unavailable};
 use crate::operations::Gateway;
@@ -40,7 +41,10 @@ impl Gateway {
         let shard = self.shard_of(&queue, partition)?;
         let session = &shard.session;
         for _ in 0..ATTEMPTS_MAX {
-            let rejection = match session.propose(build(&queue)).await {
+            let proposed_at = Instant::now();
+            let result = session.propose(build(&queue)).await;
+            self.node.pacer.record_client_request(proposed_at.elapsed());
+            let rejection = match result {
                 Err(OperationError::Rejected(rejection)) => rejection,
                 result => return Ok((result?, queue)),
             };

@@ -18,6 +18,7 @@ use squorum_topics::{Publication, Publish, Recipient, SubscriptionArn, Topics, n
 use squorum_types::names::DELIVER_AT;
 use squorum_types::service::{Authorized, QueueInfo, SentMessage, ServiceError};
 use squorum_types::{Caller, Feature, Partition, QueueArn, ShardId, Timestamp, tenant_of};
+use tokio::time::Instant;
 use tokio::time::timeout;
 
 use super::admission::{Demand, PlannedCopy};
@@ -56,7 +57,9 @@ impl Gateway {
         let admission = self.admit(caller, demand).await?;
         let topic_shard = self.node.shards.require(topic_shard)?;
         let proposal = admission.proposal(Operation::Publish(command));
+        let proposed_at = Instant::now();
         let applied = topic_shard.publish_session.propose(proposal).await?;
+        self.node.pacer.record_client_request(proposed_at.elapsed());
         // The relay limits the memory of the copies from here on.
         drop(admission.memory);
         let Kind::Published(published) = applied.kind else {

@@ -7,17 +7,18 @@ use bytes::Bytes;
 use squorum_consensus::group_key_range;
 use squorum_log::{Health, LogError, ScrubPosition};
 use squorum_queue::StubRow;
+use squorum_shares::PacedJob;
 use squorum_store::{Scrubber, Store, StoreError};
 use squorum_types::GroupId;
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::{Instant, sleep};
 
 use crate::operations::Gateway;
 
-const BYTES_PER_SECOND: u64 = 8 << 20;
 /// The rate is raised if a pass would otherwise take longer than this.
 const PASS_SECONDS_MAX: u64 = 24 * 60 * 60;
-/// Steps are small so that they delay neither requests nor the syncs of the log.
-const STEP_BYTES: u64 = 64 << 10;
+/// Steps are short so that they delay neither requests nor the syncs of the log.
+const STEPS_PER_SECOND: u64 = 128;
+const STEP_BYTES_MAX: u64 = 2 << 20;
 const POSITION_INTERVAL: Duration = Duration::from_secs(60);
 /// Maximum time that a pass waits for damaged log segments to be discarded.
 const DISCARD_TIMEOUT: Duration = Duration::from_secs(10);
@@ -38,7 +39,7 @@ pub(super) struct Pass<'a> {
     /// The estimated size of everything that the pass reads.
     total_bytes: u64,
     read_bytes: u64,
-    next_step_at: Instant,
+    job: PacedJob,
     position_set_at: Instant,
     store_damage: Option<String>,
 }
@@ -51,11 +52,12 @@ impl<'a> Pass<'a> {
         position: &Bytes,
     ) -> Result<Option<String>, PassError> {
         let (store, log) = (&gateway.node.store, &gateway.node.log);
+        let total_bytes = store.stored_bytes() + log.health().retained_bytes;
         let mut pass = Pass {
             gateway,
-            total_bytes: store.stored_bytes() + log.health().retained_bytes,
+            total_bytes,
             read_bytes: 0,
-            next_step_at: Instant::now(),
+            job: (gateway.node.pacer).job(total_bytes / PASS_SECONDS_MAX..=u64::MAX),
             position_set_at: Instant::now(),
             store_damage: None,
         };
@@ -99,8 +101,8 @@ impl<'a> Pass<'a> {
     async fn scrub_log(&mut self) -> Result<bool, LogError> {
         let (mut next, mut is_damaged) = (Some(ScrubPosition::default()), false);
         while let Some(position) = next {
-            let log = self.gateway.node.log.clone();
-            let step = move || log.scrub(position, STEP_BYTES);
+            let (log, bytes_max) = (self.gateway.node.log.clone(), self.step_bytes());
+            let step = move || log.scrub(position, bytes_max);
             let scrubbed = self.gateway.node.apply_on.run(step).await?;
             next = scrubbed.next;
             is_damaged |= scrubbed.damaged_segment.is_some();
@@ -120,13 +122,12 @@ impl<'a> Pass<'a> {
                 self.position_set_at = Instant::now();
                 self.gateway.node.damage.set_position(start.clone());
             }
-            let end = range.end.clone();
+            let (end, bytes_max) = (range.end.clone(), self.step_bytes());
             let step = move || {
                 let mut stubs = Vec::new();
-                let scrubbed =
-                    scrubber.step(&start[..]..&end[..], STEP_BYTES, &mut |(key, row)| {
-                        stubs.extend(StubRow::decode(key, row).map(|it| it.key().clone()));
-                    });
+                let scrubbed = scrubber.step(&start[..]..&end[..], bytes_max, &mut |(key, row)| {
+                    stubs.extend(StubRow::decode(key, row).map(|it| it.key().clone()));
+                });
                 (scrubber, scrubbed, stubs)
             };
             let (returned, scrubbed, mut stubs) = self.gateway.node.apply_on.run(step).await;
@@ -152,16 +153,16 @@ impl<'a> Pass<'a> {
         Ok(scrubber)
     }
 
-    /// Reports the progress, and waits for as long as `bytes` bytes should have taken.
+    fn step_bytes(&self) -> u64 {
+        (self.job.bytes_per_second() / STEPS_PER_SECOND).min(STEP_BYTES_MAX)
+    }
+
+    /// Reports the progress, and waits until the next step is due.
     async fn pace(&mut self, bytes: u64) {
         self.read_bytes += bytes;
         let percent = (self.read_bytes * 100 / self.total_bytes.max(1)).min(99);
         self.gateway.node.damage.advance_pass(bytes, percent as u32);
-        let rate = BYTES_PER_SECOND.max(self.total_bytes / PASS_SECONDS_MAX);
-        let due_at = self.next_step_at + Duration::from_micros(bytes * 1_000_000 / rate);
-        // A slow step does not entitle the following ones to a burst.
-        self.next_step_at = due_at.max(Instant::now());
-        sleep_until(self.next_step_at).await;
+        self.job.pace(bytes).await;
     }
 }
 

@@ -10,6 +10,7 @@ use squorum_consensus::{
 };
 use squorum_log::Log;
 use squorum_queue::Limits;
+use squorum_shares::BackgroundPacer;
 use squorum_store::StateStore;
 use squorum_types::{Entropy, GroupId, NodeId};
 use tokio::sync::watch;
@@ -34,6 +35,7 @@ pub struct GroupParts {
     pub entropy: Arc<dyn Entropy>,
     pub on_fatal: FatalHook,
     pub transport: Arc<RaftTransport>,
+    pub pacer: BackgroundPacer,
     pub view: ClusterView,
     pub membership: MembershipSender,
     pub fence: RestoreFence,

@@ -69,6 +69,8 @@ pub struct NodeReport {
     pub push: Option<PushReport>,
     /// `None` while the node is starting.
     pub scrub: Option<proto::ScrubReport>,
+    /// `None` while the node is starting.
+    pub client_latency: Option<proto::ClientLatency>,
 }
 
 /// A process that claimed to be the member `node` and was rejected.
@@ -210,6 +212,10 @@ pub trait ReportSource: Send + Sync + 'static {
     fn scrub(&self) -> Option<proto::ScrubReport> {
         None
     }
+
+    fn client_latency(&self) -> Option<proto::ClientLatency> {
+        None
+    }
 }
 
 /// Builds this node's [`NodeReport`]. Cheap to clone.
@@ -253,6 +259,7 @@ impl Reporter {
             shard_sizes: self.source.shard_sizes(),
             push: self.source.push(),
             scrub: self.source.scrub(),
+            client_latency: self.source.client_latency(),
         }
     }
 }
@@ -299,6 +306,7 @@ impl From<NodeReport> for proto::NodeReport {
             shard_sizes: report.shard_sizes,
             push: report.push,
             scrub: report.scrub,
+            client_latency: report.client_latency,
         }
     }
 }
@@ -338,6 +346,7 @@ impl From<proto::NodeReport> for NodeReport {
             shard_sizes: report.shard_sizes,
             push: report.push,
             scrub: report.scrub,
+            client_latency: report.client_latency,
         }
     }
 }

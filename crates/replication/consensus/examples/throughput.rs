@@ -22,6 +22,7 @@ use squorum_consensus::{
 };
 use squorum_log::{Log, Options, RealFileSystem};
 use squorum_peer::{Peers, Services, TcpDialer, accept, serve};
+use squorum_shares::PacedJob;
 use squorum_store::memory::MemoryStore;
 use squorum_store::{Overlay, StateStore, Store, StoreError};
 use squorum_types::{GroupId, NodeId};
@@ -108,7 +109,7 @@ async fn start(load: &Load, nodes: u64, directory: &std::path::Path) -> Vec<Node
         for (other, address) in (1..).zip(&addresses) {
             peers.set_address(NodeId(other), address.to_string());
         }
-        let transport = RaftTransport::new(peers.clone(), 64 << 20);
+        let transport = RaftTransport::new(peers.clone(), PacedJob::fixed(64 << 20));
         let services = Services::new().for_members(transport.service());
         tokio::spawn(serve(
             peers,

@@ -89,7 +89,7 @@ pub(crate) struct Configuration {
     pub(crate) log_tail_bytes: usize,
     pub(crate) checkpoint_bytes: u64,
     pub(crate) log_retention_bytes: u64,
-    pub(crate) snapshot_bytes_per_second: u64,
+    pub(crate) snapshot_bytes_per_second_max: Option<u64>,
     pub(crate) limits: ClientLimits,
     pub(crate) immediate_recreate_and_purge: bool,
     auto_create_queues: bool,
@@ -199,7 +199,9 @@ impl ServeArguments {
             log_tail_bytes: bytes(given.log_tail_mib, 64) as usize,
             checkpoint_bytes: bytes(given.checkpoint_mib, recent_writes_mib()),
             log_retention_bytes: bytes(given.log_retention_mib, 256),
-            snapshot_bytes_per_second: bytes(given.snapshot_mib_per_second, 16),
+            snapshot_bytes_per_second_max: given
+                .snapshot_mib_per_second
+                .map(|it| u64::from(it) * MIB),
             immediate_recreate_and_purge: given.immediate_recreate_and_purge.unwrap_or(false),
             auto_create_queues: given.auto_create_queues.unwrap_or(false),
             accept_loss: given.accept_loss,

@@ -92,7 +92,7 @@ impl Configuration {
         let replace_after = self.rebalance.replace_after.as_secs();
         let factor = self.replication_factor.map(|it| it.get().to_string());
         let round_trip_ms = self.time_limits.max_round_trip_ms();
-        let snapshot_rate = mib(self.snapshot_bytes_per_second);
+        let snapshot_rate = self.snapshot_bytes_per_second_max.map(mib);
         let is_open = self.allow_unauthenticated.to_string();
         let unsubscribe = self.allow_unsigned_unsubscribe.to_string();
         vec![
@@ -136,7 +136,7 @@ impl Configuration {
             ("log-tail-mib", mib(self.log_tail_bytes as u64)),
             ("checkpoint-mib", mib(self.checkpoint_bytes)),
             ("log-retention-mib", mib(self.log_retention_bytes)),
-            ("snapshot-mib-per-second", snapshot_rate),
+            ("snapshot-mib-per-second", snapshot_rate.unwrap_or_default()),
             (
                 "immediate-recreate-and-purge",
                 self.immediate_recreate_and_purge.to_string(),

@@ -21,7 +21,7 @@ use futures::stream::FuturesUnordered;
 use squorum_cluster::tasks::{debug_on_error, warn_on_error};
 use squorum_types::QueueId;
 use squorum_types::service::{MoveTask, QueueInfo, ServiceError};
-use tokio::time::{Instant, sleep_until, timeout, timeout_at};
+use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 
 use self::state::TaskState;
 use self::step::TaskStep;
@@ -34,6 +34,8 @@ const TASKS_MAX: usize = 64;
 const CANDIDATES_MAX: usize = 4_096;
 /// A task moves its messages in small steps, with this interval between them.
 const STEP: Duration = Duration::from_millis(100);
+/// A task that one step per interval would slow down takes further steps after this pause.
+const CATCH_UP_PAUSE: Duration = Duration::from_millis(10);
 /// Interval between checks for new tasks in the absence of a notification.
 const ROUND_INTERVAL: Duration = Duration::from_secs(10);
 const UNREADABLE: &str = "could not read the message move tasks";
@@ -89,7 +91,7 @@ impl Mover {
         }
     }
 
-    /// Runs one step of a queue's task, and returns the state for the next one.
+    /// Runs a queue's task for one interval, and returns the state for the next one.
     async fn step(
         &self,
         info: Arc<QueueInfo>,
@@ -99,17 +101,23 @@ impl Mover {
             return (info.id, None);
         };
         let state = state.filter(|state| state.task == task.number);
-        let mut state =
-            state.unwrap_or_else(|| TaskState::new(&task, self.gateway.node.meta.wall()));
+        let (node, deadline) = (&self.gateway.node, Instant::now() + STEP);
+        let new_state = || TaskState::new(&task, node.meta.wall(), node.pacer.job(0..=u64::MAX));
+        let mut state = state.unwrap_or_else(new_state);
         let step = TaskStep {
-            meta: &self.gateway.node.meta,
-            shards: &self.gateway.node.shards,
+            meta: &node.meta,
+            shards: &node.shards,
             gateway: &self.gateway,
             info: &info,
             task: &task,
         };
         let what = "a message move task could not make progress; will retry";
-        debug_on_error(what, step.run(&mut state).await);
+        while debug_on_error(what, step.run(&mut state).await).is_some()
+            && state.is_behind()
+            && Instant::now() + 3 * CATCH_UP_PAUSE < deadline
+        {
+            sleep(CATCH_UP_PAUSE).await;
+        }
         (info.id, Some(state))
     }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use squorum_meta::QueueKey;
 use squorum_proto::queue::{MoveDestination, MoveStep};
+use squorum_shares::{PacedJob, RATE_MIN};
 use squorum_types::limits::MOVES_PER_SECOND;
 use squorum_types::service::{MoveFailure, MoveTask};
 use squorum_types::{QueueId, Timestamp};
@@ -14,6 +15,16 @@ use super::routes::Destination;
 
 /// If a task is delayed, its rate limiter makes up for at most this much lost time.
 const CREDIT_MAX: Duration = Duration::from_secs(1);
+/// The background work that one message counts as. At the pacer's lowest rate, a task therefore runs at
+/// the highest rate that a client can request.
+const COST_BYTES: u64 = RATE_MIN / *MOVES_PER_SECOND.end() as u64;
+/// Maximum number of messages in one step. A shard rejects a larger command.
+const STEP_MESSAGES_MAX: u64 = 1024;
+/// A task moves no more messages while this many are arriving.
+const ARRIVING_MAX: u64 = 4 * STEP_MESSAGES_MAX;
+/// Messages in transit count as stuck if their number has not changed for this long. They then no
+/// longer delay the messages for other destinations.
+const STUCK_AFTER: Duration = Duration::from_secs(1);
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 /// A task has stalled if none of its messages has arrived for this long.
 const STALL_MIN: Duration = Duration::from_secs(5);
@@ -26,6 +37,10 @@ pub(super) struct TaskState {
     /// message.
     credit: u64,
     counted_at: Instant,
+    /// Paces the task if the client has requested no rate.
+    job: PacedJob,
+    /// The number of messages in transit, and the time at which it last changed.
+    in_transfer: (u64, Instant),
     reported: u64,
     reported_at: Instant,
     /// The next partition in the round-robin distribution of messages.
@@ -58,11 +73,13 @@ struct PartitionState {
 }
 
 impl TaskState {
-    pub(crate) fn new(task: &MoveTask, now: Timestamp) -> TaskState {
+    pub(crate) fn new(task: &MoveTask, now: Timestamp, job: PacedJob) -> TaskState {
         TaskState {
             task: task.number,
             credit: 0,
             counted_at: Instant::now(),
+            job,
+            in_transfer: (0, Instant::now()),
             reported: task.moved,
             reported_at: Instant::now(),
             next_partition: 0,
@@ -110,10 +127,31 @@ impl TaskState {
         (at.elapsed() >= STALL_MIN).then_some(since)
     }
 
+    pub(super) fn record_in_transfer(&mut self, messages: u64) {
+        if messages != self.in_transfer.0 {
+            self.in_transfer = (messages, Instant::now());
+        }
+    }
+
+    /// Returns the number of messages that are about to arrive, and that no destination counts yet.
+    pub(super) fn arriving(&self) -> u64 {
+        let (messages, changed_at) = self.in_transfer;
+        if changed_at.elapsed() < STUCK_AFTER {
+            messages
+        } else {
+            0
+        }
+    }
+
+    /// Returns `true` if the task is moving messages, and its rate allows more than the last step did.
+    pub(super) fn is_behind(&self) -> bool {
+        self.credit >= 1_000 && self.arriving() > 0
+    }
+
     /// Returns the number of messages that the rate limit allows in this step.
     pub(super) fn count(&mut self, task: &MoveTask) -> u32 {
-        let rate = task.messages_per_second_max;
-        let rate = u64::from(rate.unwrap_or(*MOVES_PER_SECOND.end() as u32));
+        let spare = self.job.bytes_per_second() / COST_BYTES;
+        let rate = task.messages_per_second_max.map_or(spare, u64::from);
         let passed = self.counted_at.elapsed().min(CREDIT_MAX);
         self.counted_at = Instant::now();
         self.credit = (self.credit + rate * passed.as_millis() as u64).min(rate * 1_000);
@@ -121,8 +159,10 @@ impl TaskState {
         // partition has.
         let count = match self.partitions.is_empty() {
             true => 0,
-            false => self.credit / 1_000,
+            false => ARRIVING_MAX.saturating_sub(self.arriving()),
         };
+        let count = count.min(STEP_MESSAGES_MAX).min(self.credit / 1_000);
+        self.job.charge(count * COST_BYTES);
         self.credit -= count * 1_000;
         count as u32
     }
@@ -213,7 +253,7 @@ mod tests {
             moved: 0,
             started_at: Timestamp(0),
         };
-        TaskState::new(&task, Timestamp(0))
+        TaskState::new(&task, Timestamp(0), PacedJob::fixed(1 << 30))
     }
 
     /// Lets each partition report that it has moved one message.

@@ -40,7 +40,10 @@ impl TaskStep<'_> {
         let failure = routes.as_ref().err().copied();
         let may_move = !cancelling && failure.is_none() && state.failure.is_none();
         let routes = routes.unwrap_or_default();
-        let destinations = self.destinations(&routes).await?;
+        let mut destinations = self.destinations(&routes).await?;
+        for destination in &mut destinations {
+            destination.space = destination.space.saturating_sub(state.arriving() as u32);
+        }
         let is_over_quota = destinations.iter().any(|it| it.is_over_quota);
         let count = if may_move && !is_over_quota {
             state.count(self.task)
@@ -59,6 +62,7 @@ impl TaskStep<'_> {
                 state.failure = failure.await?.or(state.failure);
             }
         }
+        state.record_in_transfer(in_transfer);
         // Do not report the task as finished while any of its messages may be in transit.
         let end = if !is_source_available || in_transfer > 0 {
             None

@@ -27,6 +27,10 @@ const STEP_BYTES: u64 = 64 << 10;
 const ENTRY_BYTES: u64 = 32;
 
 impl AppendedBytes {
+    pub(crate) fn total(&self) -> u64 {
+        self.0.lock().total
+    }
+
     /// Records that the given number of entries were appended. `last` is the index of the final
     /// entry.
     pub(super) fn append(&self, last: u64, entries: usize, payload_bytes: usize) {

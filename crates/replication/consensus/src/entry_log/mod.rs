@@ -13,7 +13,8 @@ use bytes::Bytes;
 use squorum_log::{Completion, Entry, GroupState, Log, LogError, LogId, Tombstone};
 use squorum_types::GroupId;
 
-pub(crate) use self::holds::{HoldGuard, Holds};
+pub(crate) use self::appended_bytes::AppendedBytes;
+pub(crate) use self::holds::HoldGuard;
 pub(crate) use self::reader::{LogReader, READ_BYTES_MAX};
 pub(crate) use self::storage::{LogStorage, LogView, from_log};
 pub(crate) use self::sync_progress::SyncProgress;

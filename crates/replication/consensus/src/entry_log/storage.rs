@@ -11,7 +11,8 @@ use tokio::sync::oneshot;
 
 use super::appended_bytes::AppendedBytes;
 use super::flush::Flush;
-use super::{EntryLog, Holds, LogReader, SyncProgress};
+use super::holds::Holds;
+use super::{EntryLog, LogReader, SyncProgress};
 use crate::campaign::Campaign;
 use crate::codec::{self, CodecError};
 use crate::raft_types::{self, LogId, RaftEntry, RaftVote, TypeConfig};

@@ -96,7 +96,7 @@ impl RaftGroup {
             let network = Network {
                 transport: Arc::clone(&transport),
                 group,
-                holds: Arc::clone(&view.holds),
+                log: Arc::clone(&view),
                 ballots: Arc::clone(&ballots),
                 learners: Arc::clone(&learners),
                 tenure: Arc::clone(&tenure),

@@ -16,17 +16,17 @@ use openraft::type_config::alias::SnapshotOf;
 use squorum_peer::{CallError, Connection, Lane, MESSAGE_BYTES_MAX, call};
 use squorum_proto::raft::raft_client::RaftClient;
 use squorum_types::{GroupId, NodeId};
+use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 use tonic::{Code, Response, Status};
 
 use super::ballots::{Ballots, RequestKind};
 use super::higher_vote::Link;
 use super::learners::{Learners, SentHeartbeat};
-use super::snapshot_throttle::SendPermit;
 use super::tenure::Tenure;
 use super::ticker::{TICKS_PER_HEARTBEAT, heartbeat_grace};
 use super::{RaftTransport, append, heartbeat, messages, snapshot};
-use crate::entry_log::Holds;
+use crate::entry_log::LogView;
 use crate::options::ApplyOn;
 use crate::raft_types::{RaftVote, TypeConfig};
 use crate::snapshot::SnapshotData;
@@ -35,7 +35,7 @@ use crate::snapshot::SnapshotData;
 pub(crate) struct Network {
     pub(crate) transport: Arc<RaftTransport>,
     pub(crate) group: GroupId,
-    pub(crate) holds: Arc<Holds>,
+    pub(crate) log: Arc<LogView>,
     pub(crate) ballots: Arc<Ballots>,
     pub(crate) learners: Arc<Learners>,
     pub(crate) tenure: Arc<Tenure>,
@@ -47,7 +47,7 @@ pub(crate) struct Network {
 pub(crate) struct PeerClient {
     transport: Arc<RaftTransport>,
     group: GroupId,
-    holds: Arc<Holds>,
+    log: Arc<LogView>,
     ballots: Arc<Ballots>,
     learners: Arc<Learners>,
     tenure: Arc<Tenure>,
@@ -58,7 +58,7 @@ pub(crate) struct PeerClient {
     for_heartbeats: bool,
     /// A permit to send a snapshot. If the client has to wait for a permit, it stores the permit
     /// here and uses it when openraft retries the transfer.
-    permit: Option<SendPermit>,
+    permit: Option<OwnedSemaphorePermit>,
 }
 
 impl RaftTransport {
@@ -109,7 +109,7 @@ impl Network {
         PeerClient {
             transport: Arc::clone(&self.transport),
             group: self.group,
-            holds: Arc::clone(&self.holds),
+            log: Arc::clone(&self.log),
             ballots: Arc::clone(&self.ballots),
             learners: Arc::clone(&self.learners),
             tenure: Arc::clone(&self.tenure),
@@ -287,8 +287,12 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         _option: RPCOption,
     ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
         let connection = self.transport.connection(self.node, Lane::Snapshot)?;
-        let throttle = &self.transport.snapshot_throttle;
-        let Some(_permit) = self.permit.take().or_else(|| throttle.try_acquire()) else {
+        let permits = || Arc::clone(&self.transport.snapshot_permit);
+        let Some(_permit) = self
+            .permit
+            .take()
+            .or_else(|| permits().try_acquire_owned().ok())
+        else {
             // Another snapshot is being sent, so we have to wait for a permit. In the meantime, the
             // entries that follow our snapshot may be purged, which would make it useless. Once we
             // have the permit, return an error so that openraft retries with a fresh snapshot.
@@ -296,7 +300,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
             tokio::select! {
                 biased;
                 closed = cancel => return Err(closed.into()),
-                permit = throttle.acquire() => self.permit = Some(permit),
+                permit = permits().acquire_owned() => self.permit = permit.ok(),
             }
             let waited = NetworkError::from_string(
                 "the snapshot had to wait for another transfer to finish; retrying with a \
@@ -305,12 +309,14 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
             return Err(RPCError::from(waited).into());
         };
         let last = snapshot.meta.last_log_id.map_or(0, |id| id.index());
-        let hold = self.holds.begin(self.node, last);
+        let hold = self.log.holds.begin(self.node, last);
         let data = snapshot.snapshot;
         let metrics = &self.transport.registry.snapshots;
         let counted = metrics.begin();
         let meter = snapshot::Meter {
-            throttle,
+            job: &self.transport.snapshot_job,
+            appended: &self.log.appended,
+            covered_bytes: self.log.appended.total(),
             sent_bytes: &metrics.sent_bytes,
             hold: &hold,
         };

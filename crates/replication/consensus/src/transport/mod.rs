@@ -43,7 +43,6 @@ mod registry;
 mod service;
 mod snapshot;
 mod snapshot_metrics;
-mod snapshot_throttle;
 mod tenure;
 mod ticker;
 mod vetoes;
@@ -54,7 +53,9 @@ use std::sync::atomic::Ordering;
 
 use squorum_peer::{MESSAGE_BYTES_MAX, Peers};
 use squorum_proto::raft::raft_server::RaftServer;
+use squorum_shares::PacedJob;
 use squorum_types::TimeLimits;
+use tokio::sync::Semaphore;
 
 pub(crate) use self::ballots::Ballots;
 pub(crate) use self::client::Network;
@@ -64,7 +65,6 @@ pub(crate) use self::learners::Learners;
 pub(crate) use self::registry::{Registration, Registry, RunningGroup};
 pub use self::service::RaftService;
 pub use self::snapshot_metrics::SnapshotCounts;
-use self::snapshot_throttle::SnapshotThrottle;
 pub(crate) use self::tenure::{Tenure, usable_lease};
 
 /// The Raft transport of a node, shared by all of its groups.
@@ -72,18 +72,21 @@ pub struct RaftTransport {
     peers: Peers,
     registry: Arc<Registry>,
     heartbeats: Heartbeats,
-    snapshot_throttle: SnapshotThrottle,
+    /// A peer that has been offline may need a snapshot of every group. They are sent one at a time,
+    /// which also limits the work that the peer does at once.
+    snapshot_permit: Arc<Semaphore>,
+    snapshot_job: PacedJob,
 }
 
 impl RaftTransport {
-    /// Creates a transport. `snapshot_bytes_per_second` limits the combined rate at which all
-    /// groups send snapshots.
-    pub fn new(peers: Peers, snapshot_bytes_per_second: u64) -> Arc<RaftTransport> {
+    /// Creates a transport. `snapshot_job` paces the snapshots that all groups send.
+    pub fn new(peers: Peers, snapshot_job: PacedJob) -> Arc<RaftTransport> {
         Arc::new(RaftTransport {
             peers,
             registry: Arc::default(),
             heartbeats: Heartbeats::default(),
-            snapshot_throttle: SnapshotThrottle::new(snapshot_bytes_per_second),
+            snapshot_permit: Arc::new(Semaphore::new(1)),
+            snapshot_job,
         })
     }
 

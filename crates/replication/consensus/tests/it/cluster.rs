@@ -11,6 +11,7 @@ use squorum_consensus::{
     ApplyOn, Group, GroupOptions, InitializeError, Leadership, ProposeError, RaftTransport, Timings,
 };
 use squorum_peer::{Peers, Services, serve};
+use squorum_shares::PacedJob;
 use squorum_types::NodeId;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
@@ -97,7 +98,7 @@ impl Cluster {
 
     pub(crate) async fn start(&mut self, id: u64) {
         let peers = self.peers(id);
-        let transport = RaftTransport::new(peers.clone(), 64 << 20);
+        let transport = RaftTransport::new(peers.clone(), PacedJob::fixed(64 << 20));
         let services = Services::new().for_members(transport.service());
         let (stop, stopped) = oneshot::channel::<()>();
         let incoming = self.links.listen(id);

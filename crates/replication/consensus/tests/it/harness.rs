@@ -10,6 +10,7 @@ use squorum_consensus::{
 };
 use squorum_log::Log;
 use squorum_peer::{Peers, TcpDialer};
+use squorum_shares::PacedJob;
 use squorum_store::Store;
 use squorum_store::memory::MemoryStore;
 use squorum_types::{GroupId, NodeId};
@@ -141,7 +142,10 @@ impl Node {
 
 /// Creates a transport for a node that has no peers.
 pub(crate) fn standalone_transport(id: NodeId) -> Arc<RaftTransport> {
-    RaftTransport::new(Peers::new(id, 1, Arc::new(TcpDialer)), 64 << 20)
+    RaftTransport::new(
+        Peers::new(id, 1, Arc::new(TcpDialer)),
+        PacedJob::fixed(64 << 20),
+    )
 }
 
 /// Takes a checkpoint in the same way as the node's checkpointer.

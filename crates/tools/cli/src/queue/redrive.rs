@@ -37,7 +37,7 @@ pub(super) struct RedriveArguments {
     #[arg(long, value_name = "QUEUE")]
     destination: Option<String>,
 
-    /// Maximum number of messages to move per second, up to 500
+    /// Maximum number of messages to move per second, up to 500 [default: the rate that client requests leave room for]
     #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(1..=500))]
     rate: Option<u16>,
 

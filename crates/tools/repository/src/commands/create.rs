@@ -11,12 +11,12 @@ use squorum_admin_api::backup::{BackupBegun, BackupEnded, BackupStep, ChunkList}
 use squorum_backup::{ChunkReference, Position};
 use squorum_client::connection::ConnectionArguments;
 use squorum_client::transport::percent_encode;
+use squorum_shares::PacedJob;
 use squorum_types::{GroupId, Timestamp};
 
 use super::cluster::{Cluster, TIMEOUT};
 use super::interrupt::{Interrupt, NO_BACKUP};
 use super::keep_alive::KeepAlive;
-use super::pace::Pace;
 use super::progress::Bar;
 use super::s3::S3Arguments;
 use super::summary::{Summary, count};
@@ -42,9 +42,9 @@ pub(super) struct CreateArguments {
     #[arg(long)]
     full: bool,
 
-    /// Maximum rate at which the cluster's data is read, or 0 for no limit [default: 24 while clients are active, and otherwise no limit]
-    #[arg(long, value_name = "MIB")]
-    max_mib_per_second: Option<u32>,
+    /// Maximum rate at which the cluster's data is read, or 0 for no limit. The nodes also slow a backup down if it delays client requests
+    #[arg(long, value_name = "MIB", default_value_t = 0)]
+    max_mib_per_second: u32,
 
     /// Maximum time for which writes may be paused. Raise it if the disks are slow
     #[arg(long, value_name = "MS", default_value_t = 1000, value_parser = clap::value_parser!(u64).range(10..=3000))]
@@ -96,6 +96,7 @@ impl Report for CreateReport {
 pub(super) fn run(arguments: &CreateArguments, s3: &S3Arguments) -> Result<CreateReport, Failure> {
     let started_at = Instant::now();
     let bar = Bar::of_items("Backing up", "messages");
+    let rate = u64::from(arguments.max_mib_per_second) << 20;
     let mut source = LiveSource {
         cluster: Cluster::new(
             arguments
@@ -105,7 +106,7 @@ pub(super) fn run(arguments: &CreateArguments, s3: &S3Arguments) -> Result<Creat
             &bar,
         ),
         max_pause_ms: arguments.max_pause_ms,
-        pace: Pace::new(arguments.max_mib_per_second, started_at),
+        limit: (rate > 0).then(|| PacedJob::fixed(rate)),
         begun: None,
         keep_alives: Vec::new(),
     };
@@ -163,7 +164,7 @@ const END_KEY: &[u8] = &[u8::MAX];
 struct LiveSource<'a> {
     cluster: Cluster<'a>,
     max_pause_ms: u64,
-    pace: Pace,
+    limit: Option<PacedJob>,
     begun: Option<BackupBegun>,
     keep_alives: Vec<KeepAlive>,
 }
@@ -248,13 +249,11 @@ impl Source for LiveSource<'_> {
     }
 
     fn list(&mut self, group: GroupId, start: &Bytes) -> Result<ChunkPage, RepositoryError> {
-        std::thread::sleep(self.pace.delay(Instant::now()));
         let page: ChunkList = self
             .cluster
             .get(&self.path("/backup/chunks", group, start)?)?;
         let bytes = page.chunks.iter().map(|chunk| chunk.bytes).sum();
-        self.pace
-            .record(Instant::now(), bytes, page.applied_entries);
+        std::thread::sleep(self.limit.as_ref().map_or_default(|it| it.charge(bytes)));
         let decode = |text: &String| {
             hex::decode(text)
                 .map(Bytes::from)

@@ -6,7 +6,6 @@ mod create;
 mod interrupt;
 mod keep_alive;
 mod list;
-mod pace;
 mod progress;
 mod prune;
 mod restore;

@@ -9,6 +9,7 @@ use squorum_consensus::{
     ApplyOn, EntryLog, FatalHook, Group, GroupOptions, InitializeError, ProposeError, RaftTransport,
 };
 use squorum_peer::{Peers, Services, serve};
+use squorum_shares::PacedJob;
 use squorum_store::{StateStore, Store};
 use squorum_types::{NodeId, Random};
 use tokio::sync::mpsc;
@@ -40,7 +41,7 @@ pub(super) async fn run(machine: Machine, shared: Shared) -> turmoil::Result {
     for (other, name) in NODE_NAMES.iter().enumerate() {
         peers.set_address(node_id(other), address_of(name));
     }
-    let transport = RaftTransport::new(peers.clone(), 64 << 20);
+    let transport = RaftTransport::new(peers.clone(), PacedJob::fixed(64 << 20));
     let services = Services::new().for_members(transport.service());
     tokio::spawn(serve(peers, listen().await?, services, pending()));
 

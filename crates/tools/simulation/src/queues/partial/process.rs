@@ -61,7 +61,7 @@ fn options(machine: &Machine, plan: &Plan) -> NodeOptions {
     options.rebalance.replicas_per_node = Some(2);
     if let Some(rate) = plan.snapshot_bytes_per_second {
         // A restarted node needs snapshots, which take several seconds.
-        options.snapshot_bytes_per_second = rate;
+        options.snapshot_bytes_per_second_max = Some(rate);
         options.checkpoint = CheckpointOptions {
             log_bytes: 64 << 10,
             interval: Duration::from_secs(1),
