@@ -4,6 +4,7 @@
 //! |---|---|
 //! | [`aws`] | The client for the SQS, SNS, Lambda, Scheduler, IAM and STS APIs |
 //! | [`admin`] | The client for a node's admin API |
+//! | [`batches`] | Runs the requests of a bulk command concurrently |
 //! | [`connection`] | The flags and variables that select a cluster |
 //! | [`confirm`], [`dependents`] | Ask before a command destroys something |
 //! | [`transport`] | Single HTTP requests |
@@ -18,6 +19,7 @@
 
 pub mod admin;
 pub mod aws;
+pub mod batches;
 pub mod confirm;
 pub mod connection;
 pub mod controls;
@@ -39,4 +41,5 @@ pub mod transport;
 pub use squorum_outbound::Address;
 
 pub use self::error::{CREDENTIALS_HINT, RequestError};
+pub use self::probe::is_emulator;
 pub use self::runtime::{block_on, block_on_request};

@@ -34,6 +34,11 @@ pub(crate) fn identify(address: &Address, tls: &TlsArguments) -> Option<NodeIden
     ask(address, tls, IDENTIFY_TIMEOUT).ok()?.identity
 }
 
+/// Returns `true` unless the server is known to be Squorum or Amazon SQS.
+pub fn is_emulator(address: &Address, tls: &TlsArguments) -> bool {
+    !is_amazon(address) && identify(address, tls).is_none()
+}
+
 /// Fails if the server is unreachable, or if it reports success with a response that is not ours.
 pub(crate) fn verify(address: &Address, tls: &TlsArguments) -> Result<(), RequestError> {
     let response = ask(address, tls, TIMEOUT)?;

@@ -89,6 +89,14 @@ impl CallError {
         status == 429 || code.contains("Throttl") || (status >= 500 && !is_permanent)
     }
 
+    /// Returns `false` if the request was refused or never left this process.
+    pub fn may_have_effect(&self) -> bool {
+        match self {
+            CallError::Exchange(_, error) => !error.is_unsent(),
+            _ => self.response().is_none_or(|(status, ..)| status >= 500),
+        }
+    }
+
     /// Returns `true` for the status 500 without an error code, which indicates an unhandled exception.
     pub(super) fn is_crash(&self) -> bool {
         matches!(self.response(), Some((500, "", _)))
