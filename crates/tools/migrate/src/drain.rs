@@ -1,24 +1,28 @@
 //! Moves the messages of a queue until the queue is empty at the source.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::time::Duration;
 
-use futures::future::join_all;
+use squorum_client::batches::{self, Limits};
+use squorum_client::transport::TlsArguments;
+use squorum_client::{credentials, is_emulator};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep};
 
 use crate::arguments::MigrateArguments;
 use crate::error::QueueError;
+use crate::message::Message;
 use crate::progress::Progress;
 use crate::queue::Counts;
 use crate::report::State;
 use crate::transfer::Transfer;
 
-/// Maximum number of concurrent transfers over all queues. Each holds at most ten messages.
-const TRANSFERS_MAX: usize = 32;
-const TRANSFERS_PER_QUEUE_MAX: u64 = 8;
-/// Number of transfers after which a worker ends, so that the counters are read again.
-const TRANSFERS_PER_WORKER: usize = 100;
+/// Maximum number of receives whose messages are held at a time, over all queues.
+const RECEIVES_MAX: usize = 64;
+/// The size of the messages at which a round stops growing.
+const ROUND_BYTES: usize = 16 << 20;
+/// Number of rounds after which the counters are read again.
+const ROUNDS_MAX: usize = 100;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The state that all queues of a migration share.
@@ -26,15 +30,18 @@ pub(crate) struct Drain<'a> {
     arguments: &'a MigrateArguments,
     progress: &'a Progress,
     permits: Semaphore,
+    is_emulator: bool,
     is_stopping: Cell<bool>,
 }
 
 impl<'a> Drain<'a> {
     pub(crate) fn new(arguments: &'a MigrateArguments, progress: &'a Progress) -> Drain<'a> {
+        let ca = arguments.source().ca.or_else(credentials::ca_bundle);
         Drain {
             arguments,
             progress,
-            permits: Semaphore::new(TRANSFERS_MAX),
+            permits: Semaphore::new(RECEIVES_MAX),
+            is_emulator: is_emulator(&arguments.from, &TlsArguments { ca }),
             is_stopping: Cell::new(false),
         }
     }
@@ -92,56 +99,59 @@ impl<'a> Drain<'a> {
     }
 
     /// Moves messages that are visible. Returns `true` if it made progress.
+    ///
+    /// A round joins the messages of several receives, so that a FIFO batch can hold many groups.
     async fn move_visible(&self, queue: &Transfer, counts: Counts) -> Result<bool, QueueError> {
-        let before = queue.report.borrow().handled();
-        let workers = match queue.is_fifo() {
-            // Emulators such as moto can give messages of the same group to concurrent receives.
-            true => 1,
-            false => counts
-                .visible
-                .div_ceil(100)
-                .clamp(1, TRANSFERS_PER_QUEUE_MAX),
-        };
+        let handled = || queue.report.borrow().handled();
         // A short poll of Amazon SQS can miss messages. However, a long poll on every idle queue
         // would use up the permits.
-        let wait_seconds = u32::from(counts.visible > 0);
-        let has_failed = Cell::new(false);
-        let workers = (0..workers).map(|_| async {
-            let result = Box::pin(self.work(queue, wait_seconds, &has_failed)).await;
-            result.inspect_err(|_| has_failed.set(true))
-        });
-        // Wait for every worker even if one fails. Cancelling a worker between its send and its
-        // delete would duplicate messages.
-        join_all(workers)
-            .await
-            .into_iter()
-            .collect::<Result<(), _>>()?;
-        Ok(queue.report.borrow().handled() > before)
-    }
-
-    async fn work(
-        &self,
-        queue: &Transfer,
-        mut wait_seconds: u32,
-        has_failed: &Cell<bool>,
-    ) -> Result<(), QueueError> {
-        for _ in 0..TRANSFERS_PER_WORKER {
-            let _permit = self.permits.acquire().await;
-            if self.is_stopping.get() || has_failed.get() {
+        let (mut wait_seconds, mut receives, at_start) =
+            (u32::from(counts.visible > 0), 1, handled());
+        for _ in 0..ROUNDS_MAX {
+            let _permits = self.permits.acquire_many(receives as u32).await;
+            if self.is_stopping.get() {
                 break;
             }
-            let wait_seconds = std::mem::take(&mut wait_seconds);
-            let received = queue
-                .source
-                .receive(self.arguments.visibility_timeout, wait_seconds);
-            let (messages, before) = (received.await?, queue.report.borrow().handled());
-            queue.transfer(messages).await?;
-            let report = queue.report.borrow();
-            self.progress.update(&report);
-            if report.handled() == before {
+            let (messages, before) = (RefCell::new(Vec::new()), handled());
+            let receive = async |_| {
+                let received = queue
+                    .source
+                    .receive(self.arguments.visibility_timeout, wait_seconds)
+                    .await?;
+                messages.borrow_mut().extend(received);
+                Ok(())
+            };
+            // Emulators such as moto can give messages of the same group to concurrent receives.
+            let requests = if self.is_emulator && queue.is_fifo() {
+                1
+            } else {
+                receives
+            };
+            let received = batches::run(
+                0..receives,
+                Limits::new(requests, 1),
+                |_| (None::<()>, 0),
+                receive,
+            )
+            .await;
+            let messages = messages.into_inner();
+            Box::pin(queue.transfer(&messages, receives))
+                .await
+                .and(received)?;
+            self.progress.update(&queue.report.borrow());
+            if handled() == before {
                 break;
             }
+            (wait_seconds, receives) = (0, next_receives(&messages));
         }
-        Ok(())
+        Ok(handled() > at_start)
     }
+}
+
+/// Returns the number of receives that fetch twice as many messages as the last round did, or fewer
+/// if the messages are large.
+fn next_receives(messages: &[Message]) -> usize {
+    let bytes: usize = messages.iter().map(Message::bytes).sum();
+    let wanted = (2 * messages.len()).min(ROUND_BYTES * messages.len() / bytes.max(1));
+    (wanted / 10).clamp(1, RECEIVES_MAX)
 }

@@ -5,12 +5,11 @@
 //! keeps no state and can be killed and started again at any time. In addition:
 //!
 //! 1. The deduplication ID of a FIFO message is its message ID at the source (`message`).
-//! 2. A batch holds at most one message of each FIFO group (`batches`).
+//! 2. A batch holds at most one message of each FIFO group (`transfer`).
 //! 3. A queue is empty once all three of its counters have stayed at zero for a while (`drain`).
 //! 4. A dead-letter queue is drained after the queues that use it (`order`).
 
 mod arguments;
-mod batches;
 mod definitions;
 mod drain;
 mod error;

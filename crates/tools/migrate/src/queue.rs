@@ -137,20 +137,23 @@ impl Queue {
 
     pub(crate) async fn send(
         &self,
-        batch: &[Message],
+        batch: &[&Message],
         is_fifo: bool,
     ) -> Result<BatchResult, QueueError> {
         let entries = batch
             .iter()
             .enumerate()
             .map(|(id, it)| it.entry(id, is_fifo));
-        let input = json!({"Entries": Value::from_iter(entries)});
+        let input = Value::from_iter([("Entries", Value::from_iter(entries))]);
         self.call("SendMessageBatch", input).await
     }
 
-    pub(crate) async fn delete(&self, batch: &[Message]) -> Result<BatchResult, QueueError> {
-        let entry = |(id, it): (usize, &Message)| json!({"Id": id.to_string(), "ReceiptHandle": it.receipt_handle});
-        let input = json!({"Entries": Value::from_iter(batch.iter().enumerate().map(entry))});
+    pub(crate) async fn delete(&self, batch: &[&Message]) -> Result<BatchResult, QueueError> {
+        let entry = |(id, it): (usize, &&Message)| json!({"Id": id.to_string(), "ReceiptHandle": it.receipt_handle});
+        let input = Value::from_iter([(
+            "Entries",
+            Value::from_iter(batch.iter().enumerate().map(entry)),
+        )]);
         self.call("DeleteMessageBatch", input).await
     }
 }

@@ -1,24 +1,29 @@
-//! Moves one receive's worth of messages: sends them to the target, then deletes them at the source.
+//! Moves the messages of one round: sends them to the target, then deletes them at the source.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
 use std::collections::btree_map::Entry;
 use std::time::Duration;
 
+use futures::future::join_all;
 use squorum_client::aws::CallError;
+use squorum_client::batches::{self, Limits};
+use squorum_types::limits::BATCH_ENTRIES_MAX;
 use tokio::time::sleep;
 
-use crate::batches::take_batch;
 use crate::error::QueueError;
 use crate::message::Message;
 use crate::queue::Queue;
 use crate::report::QueueReport;
 
-/// Maximum number of failed entries in one transfer, after which the queue is stopped.
+/// Maximum number of failed entries in one batch, after which the queue is stopped.
 const FAILURES_MAX: u32 = 50;
 const RETRY_DELAY: Duration = Duration::from_millis(200);
 const REJECTED_MAX: usize = 1_000;
-/// Maximum number of consecutive transfers in which the source deletes nothing.
+/// Maximum number of consecutive requests in which the source deletes nothing.
 const FAILED_DELETES_MAX: u32 = 3;
+/// The smallest limit on the size of a batch among SQS implementations.
+const BATCH_BYTES_MAX: usize = 256 * 1024;
 
 /// A queue at both endpoints, and the account of what has been moved between them.
 #[derive(Debug)]
@@ -54,33 +59,54 @@ impl Transfer {
     }
 
     /// Moves the messages. Those that the target does not acknowledge stay at the source.
-    pub(crate) async fn transfer(&self, messages: Vec<Message>) -> Result<(), QueueError> {
-        let mut accepted = Vec::new();
-        let sent = self.send_all(messages, &mut accepted).await;
-        let deleted = self.delete(&accepted).await;
-        sent.and(deleted)
+    pub(crate) async fn transfer(
+        &self,
+        messages: &[Message],
+        requests: usize,
+    ) -> Result<(), QueueError> {
+        let (accepted, blocked) = (RefCell::new(Vec::new()), RefCell::new(BTreeSet::new()));
+        // The entries of a batch succeed or fail separately, so one that fails would be overtaken by
+        // the next one of its group.
+        let limits = Limits {
+            items_per_group: 1,
+            bytes: BATCH_BYTES_MAX,
+            ..Limits::new(requests, BATCH_ENTRIES_MAX)
+        };
+        let send = async |batch| self.send_all(batch, &accepted, &blocked).await;
+        let sent = batches::run(messages, limits, |it| (self.group_of(it), it.bytes()), send).await;
+        let accepted = accepted.into_inner();
+        let deleted = join_all(accepted.chunks(BATCH_ENTRIES_MAX).map(|it| self.delete(it))).await;
+        sent.and(deleted.into_iter().collect())
     }
 
-    async fn send_all(
+    /// Returns the group within which a message must stay in order.
+    fn group_of<'a>(&self, message: &'a Message) -> Option<&'a str> {
+        self.is_fifo().then(|| message.group().unwrap_or_default())
+    }
+
+    /// Repeats the entries of a batch that fail. `blocked` holds the groups with a rejected message.
+    async fn send_all<'a>(
         &self,
-        mut pending: Vec<Message>,
-        accepted: &mut Vec<Message>,
+        mut batch: Vec<&'a Message>,
+        accepted: &RefCell<Vec<&'a Message>>,
+        blocked: &RefCell<BTreeSet<&'a str>>,
     ) -> Result<(), QueueError> {
+        batch.retain(|it| {
+            self.group_of(it)
+                .is_none_or(|group| !blocked.borrow().contains(group))
+        });
         let mut failures = 0;
-        while !pending.is_empty() {
-            let batch = take_batch(&mut pending, self.is_fifo());
-            let outcomes = self.send(&batch).await?;
-            let mut last_failure = None;
-            for (message, outcome) in batch.into_iter().zip(outcomes) {
+        while !batch.is_empty() {
+            let (outcomes, mut last_failure) = (self.send(&batch).await?, None);
+            for (message, outcome) in std::mem::take(&mut batch).into_iter().zip(outcomes) {
                 match outcome {
-                    Outcome::Accepted => accepted.push(message),
+                    Outcome::Accepted => accepted.borrow_mut().push(message),
                     Outcome::Rejected(reason) => {
-                        // The rest of a FIFO group must not overtake the rejected message.
-                        pending.retain(|it| !self.is_fifo() || it.group() != message.group());
+                        blocked.borrow_mut().extend(self.group_of(message));
                         self.reject(message, reason)?;
                     }
                     Outcome::Failed(reason) => {
-                        pending.insert(0, message);
+                        batch.push(message);
                         (failures, last_failure) = (failures + 1, Some(reason));
                     }
                 }
@@ -98,7 +124,7 @@ impl Transfer {
 
     /// Sends a batch. One invalid message can fail the whole request, and the messages are then
     /// sent separately.
-    async fn send(&self, batch: &[Message]) -> Result<Vec<Outcome>, QueueError> {
+    async fn send(&self, batch: &[&Message]) -> Result<Vec<Outcome>, QueueError> {
         let result = match self.target.send(batch, self.is_fifo()).await {
             Ok(result) => result,
             Err(QueueError::Call { error, .. }) if is_caused_by_message(&error) => {
@@ -113,7 +139,7 @@ impl Transfer {
             }
             Err(error) => return Err(error),
         };
-        let outcome = |(index, message): (usize, &Message)| match result.entry(index) {
+        let outcome = |(index, message): (usize, &&Message)| match result.entry(index) {
             Ok(entry) => match entry.md5_of_body.as_ref().zip(message.md5_of_body.as_ref()) {
                 Some((sent, received)) if !sent.eq_ignore_ascii_case(received) => {
                     Err(QueueError::Checksum(message.message_id.clone()))
@@ -126,9 +152,9 @@ impl Transfer {
         batch.iter().enumerate().map(outcome).collect()
     }
 
-    fn reject(&self, message: Message, reason: String) -> Result<(), QueueError> {
+    fn reject(&self, message: &Message, reason: String) -> Result<(), QueueError> {
         let rejected = &mut self.report.borrow_mut().rejected;
-        if let Entry::Vacant(entry) = rejected.entry(message.message_id) {
+        if let Entry::Vacant(entry) = rejected.entry(message.message_id.clone()) {
             entry.insert(reason);
         }
         match rejected.len() < REJECTED_MAX {
@@ -137,10 +163,7 @@ impl Transfer {
         }
     }
 
-    async fn delete(&self, accepted: &[Message]) -> Result<(), QueueError> {
-        if accepted.is_empty() {
-            return Ok(());
-        }
+    async fn delete(&self, accepted: &[&Message]) -> Result<(), QueueError> {
         let result = self.source.delete(accepted).await;
         let is_deleted = |index| result.as_ref().is_ok_and(|it| it.entry(index).is_ok());
         let mut report = self.report.borrow_mut();
