@@ -59,7 +59,20 @@ pub struct Difference {
     pub to: Value,
 }
 
+/// Orders the changes to the resources of one kind.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Step {
+    Independent,
+    /// The resources may refer to each other, so they are changed one at a time.
+    InOrder,
+    Dependent,
+}
+
 impl Change {
+    pub(crate) fn keys(&self) -> Vec<&'static str> {
+        self.differences.iter().map(|it| it.setting).collect()
+    }
+
     /// Returns `true` if the change makes messages expire earlier, which can delete some at once.
     pub fn shortens_retention(&self) -> bool {
         let retention = self.differences.iter().find(|it| it.setting == RETENTION);
@@ -202,6 +215,27 @@ impl Item {
             existing: None,
             is_external: false,
             is_dead_letter_queue: false,
+        }
+    }
+
+    /// Returns the stage of a change, which may depend on the changes of all lower stages.
+    pub(crate) fn stage(&self, action: Action) -> (u8, Step) {
+        let trusts_roles = || {
+            self.declared
+                .get("assume-role-policy")
+                .to_string()
+                .contains(":role/")
+        };
+        match self.kind {
+            _ if action == Action::Confirm => (u8::MAX, Step::InOrder),
+            Kind::User => (0, Step::Independent),
+            Kind::Role if trusts_roles() => (1, Step::InOrder),
+            Kind::Role => (1, Step::Independent),
+            Kind::Queue if self.declared.text("dead-letter-queue").is_empty() => {
+                (2, Step::Independent)
+            }
+            Kind::Queue if self.is_dead_letter_queue => (2, Step::InOrder),
+            kind => (2 + kind as u8, Step::Dependent),
         }
     }
 

@@ -48,10 +48,9 @@ pub enum ApplyError {
     MissingFunction(String),
     #[error("cannot apply {} {}: {reason}; nothing was changed", .change.kind, squorum_types::printable::line(&.change.name))]
     Rejected { change: Box<Change>, reason: String },
-    /// The changes before the one that failed were made, and applying again continues after them.
+    /// Some other changes may have been made, and applying again makes the rest.
     #[error("cannot apply {} {}: {error}", .failed.kind, squorum_types::printable::line(&.failed.name))]
     Stopped {
-        applied: Vec<Change>,
         failed: Box<Change>,
         error: RequestFailed,
     },
@@ -75,16 +74,7 @@ pub async fn apply(
         if !shortened.is_empty() && !options.allow_shorter_retention {
             return Err(ApplyError::ShortensRetention(shortened));
         }
-        for (count, change) in changes.iter().enumerate() {
-            if let Err(error) = Box::pin(target.make(change)).await {
-                let (applied, failed) = (changes[..count].to_vec(), Box::new(change.clone()));
-                return Err(ApplyError::Stopped {
-                    applied,
-                    failed,
-                    error,
-                });
-            }
-        }
+        Box::pin(target.make_all(&changes, |_| {})).await?;
     }
     Ok(Report {
         unchanged: target.unchanged(&changes),

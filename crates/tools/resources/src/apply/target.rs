@@ -1,13 +1,17 @@
-//! Carries out single changes at an endpoint.
+//! Carries out changes at an endpoint.
+
+use std::cell::RefCell;
 
 use squorum_client::aws::Client;
+use squorum_client::batches::{self, Limits};
 use squorum_client::reference::DEFAULT_SCHEDULE_ROLE;
 
+use super::ApplyError;
 use crate::model::{Kind, Resources, Settings};
-use crate::plan::{self, Action, Change, Item};
+use crate::plan::{self, Action, Change, Item, Step};
 use crate::remote::{
-    Existing, RequestFailed, identities::Identity, mappings, queues, schedules, subscriptions,
-    topics,
+    CONCURRENT_REQUESTS, Existing, RequestFailed, identities::Identity, mappings, queues,
+    schedules, subscriptions, topics,
 };
 use crate::scope::{Scope, is_scoped};
 
@@ -93,6 +97,51 @@ impl Target {
         self.items.iter().filter(|it| !it.is_external).count() - changed.count()
     }
 
+    /// Makes the changes stage by stage, and calls `record` for each one that succeeds.
+    pub(crate) async fn make_all(
+        &mut self,
+        changes: &[Change],
+        record: impl Fn(&Change),
+    ) -> Result<(), ApplyError> {
+        let finish = |change: &Change, result: Result<(), _>| {
+            let stopped = |error| ApplyError::Stopped {
+                failed: Box::new(change.clone()),
+                error,
+            };
+            result.map(|()| record(change)).map_err(stopped)
+        };
+        let mut staged = Vec::from_iter(
+            changes
+                .iter()
+                .map(|it| (self.items[it.item].stage(it.action), it)),
+        );
+        staged.sort_by_key(|it| it.0);
+        for stage in staged.chunk_by(|one, other| one.0 == other.0) {
+            let (mut rest, created) = (stage.iter().peekable(), RefCell::new(Vec::new()));
+            // The first resource reveals the account and the region.
+            while let Some((_, change)) =
+                rest.next_if(|it| it.0.1 == Step::InOrder || self.scope.is_none())
+            {
+                finish(change, Box::pin(self.make(change)).await)?;
+            }
+            let make = async |batch: Vec<&Change>| {
+                let (change, index) = (batch[0], batch[0].item);
+                let result = match self.items[index].existing {
+                    Some(_) => self.update(index, &change.keys()).await,
+                    None => (self.create(index, false).await)
+                        .map(|it| created.borrow_mut().push((index, it.0))),
+                };
+                finish(change, result)
+            };
+            let limits = Limits::new(CONCURRENT_REQUESTS, 1);
+            batches::run(rest.map(|it| it.1), limits, |_| (None::<()>, 0), make).await?;
+            for (index, existing) in created.into_inner() {
+                self.items[index].existing = Some(existing);
+            }
+        }
+        Ok(())
+    }
+
     /// Makes one of the [`changes`](Self::changes).
     pub async fn make(&mut self, change: &Change) -> Result<(), RequestFailed> {
         let index = change.item;
@@ -106,9 +155,13 @@ impl Target {
             ))
             .await;
         }
-        let mut keys = Vec::from_iter(change.differences.iter().map(|it| it.setting));
+        let mut keys = change.keys();
         if self.items[index].existing.is_none() {
-            keys = Box::pin(self.create(index)).await?;
+            let created;
+            (created, keys) =
+                Box::pin(self.create(index, self.lacks_dead_letter_queue(index))).await?;
+            self.learn_scope(&created.arn);
+            self.items[index].existing = Some(created);
         }
         if self.lacks_dead_letter_queue(index) {
             keys.retain(|key| !REDRIVE.contains(key));
@@ -137,17 +190,21 @@ impl Target {
         item.kind == Kind::Queue && !target.is_empty() && self.items[index..].iter().any(is_missing)
     }
 
-    /// Creates a resource, and returns the keys of the settings that must be set afterwards.
+    /// Creates a resource, and also returns the keys of the settings that must be set afterwards.
     ///
     /// One request sets everything if that is possible, so an interruption leaves nothing half done.
-    async fn create(&mut self, index: usize) -> Result<Vec<&'static str>, RequestFailed> {
+    async fn create(
+        &self,
+        index: usize,
+        defers_redrive: bool,
+    ) -> Result<(Existing, Vec<&'static str>), RequestFailed> {
         let (item, scope, client) = (&self.items[index], self.known_scope(), &self.client);
         let mut settings = item.desired(&scope);
         let mut later = match item.kind {
             Kind::Queue | Kind::Topic if self.scope.is_none() => scoped_keys(item.kind, &settings),
             _ => Vec::new(),
         };
-        if self.lacks_dead_letter_queue(index) {
+        if defers_redrive {
             later.extend(REDRIVE);
         }
         for key in &later {
@@ -189,9 +246,7 @@ impl Target {
                 mappings::create(client, &settings).await?;
             }
         }
-        self.learn_scope(&created.arn);
-        self.items[index].existing = Some(created);
-        Ok(later)
+        Ok((created, later))
     }
 
     async fn update(&self, index: usize, keys: &[&str]) -> Result<(), RequestFailed> {

@@ -1,5 +1,6 @@
 //! `squorum apply`.
 
+use std::cell::RefCell;
 use std::mem::take;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -122,31 +123,38 @@ impl Arguments {
         let loss = || Ok(outcome.loss.clone());
         self.confirm.ask(&self.connection.common, "yes", loss)?;
         let total = changes.len() + if self.prune { undeclared.len() } else { 0 };
-        let mut progress = Progress::counting("Made", "changes");
-        let mut record = |result: Result<(), crate::RequestFailed>, kind, name: &str| {
-            result.map_err(|error| format!("cannot apply {kind} {}: {error}\nThe remaining changes were not made. Fix the cause and apply the file again.", line(name)))?;
+        let (progress, made) = (
+            RefCell::new(Progress::counting("Made", "changes")),
+            RefCell::new(Vec::new()),
+        );
+        let record = |change: Option<&Change>| {
+            made.borrow_mut().extend(change.cloned());
             let done = DONE.fetch_add(1, Ordering::Relaxed) + 1;
-            progress.set(done as u64, Some(total as u64));
-            Ok::<_, String>(())
+            progress.borrow_mut().set(done as u64, Some(total as u64));
         };
         // A confirmation request that fails must not keep access from being revoked.
-        let (requests, changes): (Vec<_>, Vec<_>) = changes
-            .into_iter()
-            .partition(|it| it.action == Action::Confirm);
-        for it in changes {
-            record(Box::pin(target.make(&it)).await, it.kind, &it.name)?;
-            outcome.changes.push(it);
-        }
-        for it in undeclared {
-            if self.prune {
-                record(Box::pin(target.prune(&it)).await, it.kind, &it.name)?;
+        let (changes, requests) =
+            changes.split_at(changes.partition_point(|it| it.action != Action::Confirm));
+        let result = Box::pin(async {
+            target.make_all(changes, |it| record(Some(it))).await?;
+            for it in undeclared {
+                if self.prune {
+                    let pruned = Box::pin(target.prune(&it)).await;
+                    pruned.map_err(|error| {
+                        format!("cannot apply {} {}: {error}", it.kind, line(&it.name))
+                    })?;
+                    record(None);
+                }
+                outcome.undeclared.push(it);
             }
-            outcome.undeclared.push(it);
-        }
-        for it in requests {
-            record(Box::pin(target.make(&it)).await, it.kind, &it.name)?;
-            outcome.changes.push(it);
-        }
+            Ok::<_, Failure>(target.make_all(requests, |it| record(Some(it))).await?)
+        })
+        .await;
+        outcome.changes = made.into_inner();
+        outcome
+            .changes
+            .sort_by_key(|it| (it.action == Action::Confirm, it.item));
+        result.map_err(|error| format!("{error}\nThe remaining changes were not made. Fix the cause and apply the file again."))?;
         if outcome.changes.iter().any(may_grant) {
             (target.check_roles(&self.connection.common, &outcome.changes))
                 .map_err(|problem| format!("the file was applied, but {problem}"))?;

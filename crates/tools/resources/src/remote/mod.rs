@@ -9,7 +9,7 @@ pub(crate) mod schedules;
 pub(crate) mod subscriptions;
 pub(crate) mod topics;
 
-use futures::future::try_join_all;
+use futures::stream::{self, StreamExt, TryStreamExt};
 use squorum_client::aws::CallError;
 
 pub use self::queues::queue_urls;
@@ -17,7 +17,7 @@ use crate::model::Settings;
 
 /// Maximum number of pages in a list. Pages hold at least 100 items.
 const PAGES_MAX: usize = 10_000;
-const CONCURRENT_READS: usize = 8;
+pub(crate) const CONCURRENT_REQUESTS: usize = 32;
 
 /// A resource that exists at an endpoint.
 #[derive(Clone, Debug, Default)]
@@ -62,13 +62,6 @@ pub(crate) fn found<T>(result: Result<T, RequestFailed>) -> Result<Option<T>, Re
 pub(crate) async fn read_all<T>(
     reads: Vec<impl Future<Output = Result<T, RequestFailed>>>,
 ) -> Result<Vec<Option<T>>, RequestFailed> {
-    let (mut results, mut reads) = (Vec::new(), reads.into_iter());
-    while reads.len() > 0 {
-        let mut batch = Vec::new();
-        for read in reads.by_ref().take(CONCURRENT_READS) {
-            batch.push(async { found(read.await) });
-        }
-        results.extend(try_join_all(batch).await?);
-    }
-    Ok(results)
+    let results = stream::iter(reads).buffered(CONCURRENT_REQUESTS);
+    results.map(found).try_collect().await
 }
