@@ -149,10 +149,11 @@ def test_a_value_out_of_range_gets_the_flag_and_the_range(shell, command, flag, 
 
 def test_an_interrupted_send_says_where_to_continue(shell, queue):
     jobs = queue()
-    (shell.home / "orders.jsonl").write_text("1\n" * 100_000)
+    (shell.home / "orders.jsonl").write_text("1\n" * 300_000)
     with shell.start("queue", "send", jobs.name, "--file", "orders.jsonl") as process:
         wait_for(lambda: jobs.counters()[0] > 0)
         process.send_signal(signal.SIGINT)
         error = process.communicate()[1].decode()
     assert process.returncode == 130
-    assert f"tail -n +{jobs.counters()[0] + 1} " in error
+    assert f"after sending {jobs.counters()[0]} message" in error
+    assert "--resume " in error

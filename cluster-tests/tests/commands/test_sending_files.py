@@ -75,12 +75,13 @@ def test_each_line_is_a_message_and_the_order_is_kept(shell, target):
         (("--file", "a.txt", "--lines"), b"\n1\n\n \t\n1\n2\n\n"),
         (("--file", "-", "--lines"), b"1\n1\n2\n"),
         (("--file", "windows.jsonl"), "1\r\n1\r\n\r\n2\r\n".encode("utf-8-sig")),
+        (("--file", "/dev/stdin", "--lines"), "1\r\n1\r\n2".encode("utf-16")),
     ],
-    ids=["ndjson", "blank lines", "standard input", "Windows"],
+    ids=["ndjson", "blank lines", "standard input", "Windows", "UTF-16 in a pipe"],
 )
 def test_only_the_text_of_each_line_is_sent(shell, fifo, arguments, contents):
     """Equal lines are separate messages, although a FIFO queue deduplicates."""
-    jobs, is_piped = fifo(), "-" in arguments
+    jobs, is_piped = fifo(), arguments[1] in ("-", "/dev/stdin")
     if not is_piped:
         (shell.home / arguments[1]).write_bytes(contents)
     stdin = contents if is_piped else b""
@@ -117,6 +118,49 @@ def test_a_failure_midway_says_how_many_lines_were_sent(shell, queue):
     assert "1024" in error.replace(",", "")
     assert "line 14 after sending 13 messages" in error
     assert jobs.counters() == (13, 0, 0)
+
+
+def test_a_token_continues_only_the_file_and_the_queue_that_it_came_from(shell, queue):
+    jobs, file = queue(MaximumMessageSize=1024), shell.home / "orders.jsonl"
+    file.write_text("\n".join([*LINES[:13], "1" * 2000, *LINES[13:]]))
+    token = shell.error("queue", "send", jobs.name, "--file", file.name).split()[-1]
+    resume = ("queue", "send", "--file", file.name, "--resume")
+    assert "whole token" in shell.error(*resume, token[:20], jobs.name, code=2)
+    assert "another file" in shell.error(*resume, token, queue().name)
+    file.write_text("\n".join(LINES[1:]))
+    assert "another file" in shell.error(*resume, token, jobs.name)
+    file.write_text("\n".join([*LINES[:13], "", *LINES[13:]]))
+    assert "Sent 12 messages" in shell.run(*resume, token, jobs.name)
+    assert sorted(bodies(jobs, 25)) == sorted(LINES)
+
+
+def test_a_field_names_the_group_of_each_line(shell, target):
+    command, jobs = target
+    lines = [json.dumps({"to": ("a", 7)[number % 2], "n": number}) for number in range(24)]
+    send = (*command[:3], "--file", "-", "--group-field", "to")
+    for invalid in ('{"to": "a b"}', '{"to": null}', "[]", "text"):
+        assert "line 2 " in shell.error(*send, stdin=f"{lines[0]}\n{invalid}".encode())
+    assert len(shell.json(*send, stdin="\n".join(lines).encode())["Messages"]) == 24
+    found = [(it["Attributes"]["MessageGroupId"], it["Body"]) for it in consume(jobs, 24)]
+    assert [body for group, body in found if group == "a"] == lines[::2]
+    assert [body for group, body in found if group == "7"] == lines[1::2]
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be"])
+def test_a_line_may_span_the_blocks_in_which_a_file_is_read(shell, fifo, encoding):
+    """In UTF-16, U+0A0A consists of two bytes that look like line feeds."""
+    jobs, lines = fifo(), [f"{number}" + "\u0a0a" * 330_000 for number in range(7)]
+    contents = ("\ufeff" + "\r\n".join(lines)).encode(encoding)
+    shell.run("queue", "send", jobs.name, "--group", "g", "--file", "-", "--lines", stdin=contents)
+    assert bodies(jobs, 7) == lines
+
+
+def test_batches_shrink_to_the_size_that_a_topic_takes(shell, queue, unique):
+    jobs, topic, lines = queue(), unique(), [f"{number:0900}" for number in range(12)]
+    shell.run("topic", "create", topic, "--attribute", "MaximumMessageSize=1024")
+    shell.run("topic", "subscribe", topic, jobs.name, "--raw")
+    shell.run("topic", "publish", topic, "--file", "-", "--lines", stdin="\n".join(lines).encode())
+    assert sorted(bodies(jobs, 12)) == lines
 
 
 def test_a_missing_body_or_file_is_explained(shell, queue):

@@ -2,22 +2,22 @@
 
 use std::ffi::OsString;
 use std::fs::File;
-use std::io::{self, Read};
+use std::io::{self, Read, Seek, Write};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
 use serde::de::IgnoredAny;
-use squorum_client::output::count;
-use squorum_client::progress::Progress;
-use squorum_client::{RequestError, signals};
+use serde_json::Value;
+use squorum_client::RequestError;
 use squorum_encryption::secret_file;
-use squorum_types::limits::MESSAGE_BYTES_MAX;
+use squorum_types::limits::{FIFO_ID_BYTES_MAX, MESSAGE_BYTES_MAX};
+use squorum_types::printable;
 
 use crate::input::{file_or_stdin, text_or_stdin};
+use crate::send_lines::Checkpoint;
 
-/// Maximum size of a file of lines, which is checked in memory before anything is sent.
-const LINES_BYTES_MAX: u64 = 256 << 20;
-const LINES_MAX: usize = 100_000;
+/// Number of bytes that are read at a time. This holds the longest line, even in UTF-16.
+const BLOCK_BYTES: u64 = 4 << 20;
 
 #[derive(Debug, Args)]
 pub(crate) struct BodyArguments {
@@ -34,99 +34,188 @@ pub(crate) struct BodyArguments {
     /// ends in .jsonl or .ndjson]
     #[arg(long, requires = "file", conflicts_with = "body")]
     lines: bool,
+
+    /// Take the message group ID of each line from this field of its JSON object
+    #[arg(long, value_name = "NAME", requires = "file", conflicts_with_all = ["body", "group"])]
+    pub(crate) group_field: Option<String>,
+
+    /// Send only the remaining lines. A command that fails or is interrupted prints the token
+    #[arg(long, value_name = "TOKEN", requires = "file", conflicts_with = "body")]
+    pub(crate) resume: Option<Checkpoint>,
 }
 
-pub(crate) enum Bodies {
+pub(crate) enum Bodies<'a> {
     One(String),
-    /// The body and the number of each line.
-    Lines(Vec<(String, usize)>),
+    Lines(Lines<'a>),
+}
+
+/// A file with one message on each line.
+pub(crate) struct Lines<'a> {
+    pub(crate) arguments: &'a BodyArguments,
+    name: String,
+    is_json: bool,
+    file: File,
+    /// An input that can be read only once. The first pass copies it to `file`.
+    pipe: Option<Box<dyn Read>>,
+}
+
+pub(crate) struct Line {
+    pub(crate) number: u64,
+    pub(crate) body: String,
+    /// The value of `--group-field`.
+    pub(crate) group: Option<String>,
 }
 
 impl BodyArguments {
-    pub(crate) fn read(&self) -> Result<Bodies, RequestError> {
+    pub(crate) fn read(&self) -> Result<Bodies<'_>, RequestError> {
         let Some(path) = &self.file else {
             return text_or_stdin(&self.body.clone().unwrap_or_default()).map(Bodies::One);
         };
         let extension = path.extension().unwrap_or_default().to_ascii_lowercase();
         let is_json = extension == "jsonl" || extension == "ndjson";
-        match self.lines || is_json {
-            true => read_lines(path, is_json).map(Bodies::Lines),
+        if !(self.lines || is_json || self.group_field.is_some() || self.resume.is_some()) {
             // The body is the whole file, including a final newline.
-            false => file_or_stdin(path).map(Bodies::One),
+            return file_or_stdin(path).map(Bodies::One);
         }
+        let (name, opened) = match path.as_os_str() == "-" {
+            true => ("standard input".to_owned(), with_copy(io::stdin())),
+            false => (path.display().to_string(), open(path)),
+        };
+        let (file, pipe) = opened.map_err(|error| cannot_send(&name, error))?;
+        Ok(Bodies::Lines(Lines {
+            arguments: self,
+            name,
+            is_json,
+            file,
+            pipe,
+        }))
     }
 }
 
-fn read_lines(path: &Path, is_json: bool) -> Result<Vec<(String, usize)>, RequestError> {
-    let mut bytes = Vec::new();
-    let mut read = |source: &mut dyn Read| source.take(LINES_BYTES_MAX + 1).read_to_end(&mut bytes);
-    let (name, length) = match path.as_os_str() == "-" {
-        true => ("standard input".to_owned(), read(&mut io::stdin())),
-        false => {
-            let length = File::open(path).and_then(|mut file| read(&mut file));
-            (path.display().to_string(), length)
-        }
-    };
-    let lines = match length {
-        Err(error) => Err(error.to_string()),
-        Ok(length) if length as u64 > LINES_BYTES_MAX => {
-            Err(format!("it is larger than {} MiB", LINES_BYTES_MAX >> 20))
-        }
-        Ok(_) => split(&bytes, is_json),
-    };
-    lines.map_err(|problem| RequestError::Other(format!("cannot send {name}: {problem}")))
+type Opened = io::Result<(File, Option<Box<dyn Read>>)>;
+
+fn open(path: &Path) -> Opened {
+    let file = File::open(path)?;
+    if path.is_file() {
+        Ok((file, None))
+    } else {
+        with_copy(file)
+    }
 }
 
-fn split(bytes: &[u8], is_json: bool) -> Result<Vec<(String, usize)>, String> {
-    let (text, is_utf8) = (secret_file::decode(bytes), str::from_utf8(bytes).is_ok());
-    let is_forbidden =
-        |it: &char| matches!(it, '\0'..='\x08' | '\x0b'..='\x1f' | '\u{fffe}' | '\u{ffff}');
-    let mut lines = Vec::new();
-    for (line, number) in text.lines().zip(1..).filter(|it| !it.0.trim().is_empty()) {
-        let problem = if !is_utf8 && line.contains(char::REPLACEMENT_CHARACTER) {
-            "is not valid UTF-8; save the file as UTF-8".to_owned()
-        } else if line.len() > MESSAGE_BYTES_MAX {
-            format!("is longer than the limit of {MESSAGE_BYTES_MAX} bytes")
-        } else if let Some(character) = line.chars().find(is_forbidden) {
-            format!("contains the control character {character:?}")
-        } else if is_json && serde_json::from_str::<IgnoredAny>(line).is_err() {
-            "is not a complete JSON value; to put each element of a JSON array on one line, use \
-             `jq -c '.[]'`"
-                .to_owned()
-        } else if lines.len() == LINES_MAX {
-            format!("exceeds the limit of {LINES_MAX} messages; divide the file")
+fn with_copy(pipe: impl Read + 'static) -> Opened {
+    Ok((tempfile::tempfile()?, Some(Box::new(pipe))))
+}
+
+fn cannot_send(name: &str, problem: impl std::fmt::Display) -> RequestError {
+    RequestError::Other(format!("cannot send {name}: {problem}"))
+}
+
+impl Lines<'_> {
+    /// Checks each line that is not blank, and passes it to `visit`.
+    pub(crate) fn for_each(
+        &mut self,
+        mut visit: impl FnMut(Line) -> Result<(), RequestError>,
+    ) -> Result<(), RequestError> {
+        let (mut pipe, mut file, mut bytes) = (self.pipe.take(), &self.file, Vec::new());
+        let failed = |error: io::Error| cannot_send(&self.name, error);
+        let (mut number, mut is_last, mut is_empty) = (0, false, true);
+        file.rewind().map_err(failed)?;
+        while !is_last {
+            let (start, mut copy) = (bytes.len(), file);
+            let source = pipe.as_deref_mut().unwrap_or(&mut file);
+            is_last = source
+                .take(BLOCK_BYTES)
+                .read_to_end(&mut bytes)
+                .map_err(failed)?
+                < BLOCK_BYTES as usize;
+            if pipe.is_some() {
+                copy.write_all(&bytes[start..]).map_err(failed)?;
+            }
+            let (mark, newline): (&[u8], &[u8]) = match bytes[..] {
+                [0xff, 0xfe, ..] => (b"\xff\xfe", b"\n\0"),
+                [0xfe, 0xff, ..] => (b"\xfe\xff", b"\0\n"),
+                _ => (b"", b"\n"),
+            };
+            let end = match bytes.chunks(newline.len()).rposition(|it| it == newline) {
+                _ if is_last => bytes.len(),
+                Some(index) => (index + 1) * newline.len(),
+                None => {
+                    return Err(cannot_send(
+                        &self.name,
+                        format!("line {} {}", number + 1, too_long()),
+                    ));
+                }
+            };
+            let is_utf8 = str::from_utf8(&bytes[..end]).is_ok();
+            // Taking the text out of its wrapper avoids the cost of zeroing it.
+            for text in std::mem::take(&mut *secret_file::decode(&bytes[..end])).lines() {
+                number += 1;
+                if !text.trim().is_empty() {
+                    let invalid =
+                        |problem| cannot_send(&self.name, format!("line {number} {problem}"));
+                    let (group, body) =
+                        (self.check(text, is_utf8).map_err(invalid)?, text.to_owned());
+                    visit(Line {
+                        number,
+                        body,
+                        group,
+                    })?;
+                    is_empty = false;
+                }
+            }
+            bytes = [mark, &bytes[end..]].concat();
+        }
+        if is_empty {
+            Err(cannot_send(&self.name, "it has no lines"))
         } else {
-            lines.push((line.to_owned(), number));
-            continue;
-        };
-        return Err(format!("line {number} {problem}"));
+            Ok(())
+        }
     }
-    match lines.is_empty() {
-        true => Err("it has no lines".to_owned()),
-        false => Ok(lines),
+
+    /// Returns the value of `--group-field`, or the reason that the line cannot be sent.
+    fn check(&self, line: &str, is_utf8: bool) -> Result<Option<String>, String> {
+        let is_forbidden =
+            |it: &char| matches!(it, '\0'..='\x08' | '\x0b'..='\x1f' | '\u{fffe}' | '\u{ffff}');
+        // These searches are much faster than a test of each character.
+        let is_plain = printable::line(line).len() == line.len()
+            && !line.contains('\u{fffe}')
+            && !line.contains('\u{ffff}');
+        if !is_utf8 && line.contains(char::REPLACEMENT_CHARACTER) {
+            return Err("is not valid UTF-8; save the file as UTF-8".to_owned());
+        } else if line.len() > MESSAGE_BYTES_MAX {
+            return Err(too_long());
+        } else if !is_plain && let Some(character) = line.chars().find(is_forbidden) {
+            return Err(format!("contains the control character {character:?}"));
+        }
+        let field = self.arguments.group_field.as_ref();
+        let value = (self.is_json || field.is_some()).then(|| line.parse::<Value>());
+        // `Value` rejects some valid JSON, such as very large numbers.
+        if matches!(value, Some(Err(_))) && serde_json::from_str::<IgnoredAny>(line).is_err() {
+            return Err(
+                "is not a complete JSON value; to put each element of a JSON array on one \
+                        line, use `jq -c '.[]'`"
+                    .to_owned(),
+            );
+        }
+        let (Some(field), Some(value)) = (field, value) else {
+            return Ok(None);
+        };
+        let group = match &value.unwrap_or_default()[field] {
+            Value::Number(number) => number.to_string(),
+            other => other.as_str().unwrap_or_default().to_owned(),
+        };
+        match (1..=FIFO_ID_BYTES_MAX).contains(&group.len())
+            && group.bytes().all(|it| it.is_ascii_graphic())
+        {
+            true => Ok(Some(group)),
+            false => Err(format!(
+                "has no field {field:?} with 1 to {FIFO_ID_BYTES_MAX} ASCII letters, digits or punctuation marks"
+            )),
+        }
     }
 }
 
-/// Calls `send` for each line in turn. An error says where the user can continue.
-pub(crate) fn send_lines<T>(
-    lines: &[(String, usize)],
-    send: impl Fn(&str) -> Result<T, RequestError>,
-) -> Result<Vec<T>, RequestError> {
-    signals::on_stop(drop).map_err(RequestError::other)?;
-    let (mut results, mut progress) = (Vec::new(), Progress::new("Sent"));
-    for (body, number) in lines {
-        progress.set(results.len() as u64, Some(lines.len() as u64));
-        let result = match signals::received() {
-            Some(_) => Err(RequestError::other("interrupted")),
-            None => send(body),
-        };
-        results.push(result.map_err(|error| {
-            let sent = count(results.len(), "message");
-            RequestError::Other(format!(
-                "stopped at line {number} after sending {sent}: {error}\n\
-                 To continue, pipe `tail -n +{number} FILE` into this command with --lines --file -."
-            ))
-        })?);
-    }
-    Ok(results)
+fn too_long() -> String {
+    format!("is longer than the limit of {MESSAGE_BYTES_MAX} bytes")
 }

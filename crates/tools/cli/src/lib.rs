@@ -31,6 +31,7 @@ mod resource;
 mod schedule;
 mod scrub;
 mod secure;
+mod send_lines;
 mod shard;
 mod shell;
 mod status;

@@ -47,12 +47,17 @@ impl OutgoingArguments {
     }
 
     /// Fails if several messages would get the same deduplication ID, which would drop all but one.
-    pub(crate) fn check_for_lines(&self) -> Result<(), RequestError> {
+    pub(crate) fn check_for_lines(
+        &self,
+        destination: &Resource,
+        has_groups: bool,
+    ) -> Result<(), RequestError> {
         match self.deduplication_id {
             Some(_) => Err(RequestError::other(
                 "--deduplication-id applies to one message, but the file has one on each line",
             )),
-            None => Ok(()),
+            None if has_groups => Ok(()),
+            None => self.send(destination, |_| Ok(())),
         }
     }
 

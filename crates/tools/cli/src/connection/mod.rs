@@ -47,8 +47,17 @@ impl Connection {
         action: &str,
         mut input: Value,
     ) -> Result<T, RequestError> {
-        input["QueueUrl"] = format!("{}/{}/{}", self.address()?, queue.account, queue.name).into();
+        input["QueueUrl"] = self.queue_url(queue)?.into();
         self.sqs(queue, action, &input)
+    }
+
+    pub(crate) fn queue_url(&self, queue: &Resource) -> Result<String, RequestError> {
+        Ok(format!(
+            "{}/{}/{}",
+            self.address()?,
+            queue.account,
+            queue.name
+        ))
     }
 
     /// Calls an SQS action in the region of `queue`.

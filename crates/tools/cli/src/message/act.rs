@@ -1,23 +1,29 @@
 //! Submits the positions of messages, and retries those whose outcome is unknown.
 
-use std::time::{Duration, Instant};
+use std::cell::RefCell;
+use std::time::Duration;
 
 use serde::Serialize;
 use squorum_admin_api::message_actions::{
     MessageOutcome, MessageResults, MessageSelection, POSITIONS_MAX,
 };
 use squorum_admin_api::messages::{Message, MessageState};
-use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
+use squorum_client::batches::{self, Limits};
 use squorum_client::output::complain;
 use squorum_client::progress::Progress;
-use squorum_client::signals;
 use squorum_client::transport::TIMEOUT;
+use squorum_client::{RequestError, block_on, signals};
 use squorum_types::printable::line;
+use tokio::task::spawn_blocking;
+use tokio::time::{Instant, sleep_until};
 
 use super::select::{Selected, Selection};
 use crate::backoff::Backoff;
 use crate::resource::Resource;
+
+/// Maximum number of concurrent requests.
+const REQUESTS_MAX: usize = 8;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Verb {
@@ -134,51 +140,69 @@ impl Action {
         results: &mut [Outcome],
     ) -> Result<(), RequestError> {
         signals::on_stop(drop).map_err(RequestError::other)?;
-        let size = self.rate.map_or(POSITIONS_MAX, usize::from);
-        let (mut progress, mut finished) = (Progress::new("Processed"), 0);
-        let (mut pending, mut backoff) = (Vec::from_iter(0..messages.len()), Backoff::new());
-        let (mut due, mut has_explained) = (Instant::now(), false);
-        loop {
-            for batch in pending.chunks(size.clamp(1, POSITIONS_MAX)) {
-                progress.set(finished, Some(messages.len() as u64));
-                std::thread::sleep(due.saturating_duration_since(Instant::now()));
-                if signals::received().is_some() {
-                    let advice = "interrupted; run the command again to handle the rest";
-                    return Err(RequestError::other(advice));
-                }
-                due = Instant::now();
-                self.submit(admin, messages, batch, results)?;
-                let outcomes = batch.iter().map(|it| results[*it].outcome);
-                let count = outcomes.filter(|it| !may_be_retried(*it)).count() as u64;
-                if count > 0 {
-                    (finished, backoff) = (finished + count, Backoff::new());
-                }
-                if let Some(rate) = self.rate {
-                    due += Duration::from_secs(count) / u32::from(rate.max(1));
-                }
+        let limits = match self.rate {
+            Some(rate) => Limits::new(1, usize::from(rate).clamp(1, POSITIONS_MAX)),
+            None => Limits::new(REQUESTS_MAX, POSITIONS_MAX),
+        };
+        let is_ordered = self.verb == Verb::Redrive && self.queue.is_fifo();
+        let describe = |index: &usize| (messages[*index].group.as_ref().filter(|_| is_ordered), 0);
+        let state = RefCell::new((
+            Progress::new("Processed"),
+            0,
+            Backoff::new(),
+            Instant::now(),
+        ));
+        let (mut pending, results) = (Vec::from_iter(0..messages.len()), RefCell::new(results));
+        let submit = async |batch: Vec<usize>| {
+            let due = state.borrow().3;
+            sleep_until(due).await;
+            if signals::received().is_some() {
+                let advice = "interrupted; run the command again to handle the rest";
+                return Err(RequestError::other(advice));
             }
-            pending = still_pending(results);
-            let Some(first) = pending.first() else {
-                return Ok(());
+            let start = Instant::now();
+            let count = self.submit(admin, messages, &batch, &results).await?;
+            let (progress, finished, backoff, due) = &mut *state.borrow_mut();
+            if count > 0 {
+                (*finished, *backoff) = (*finished + count, Backoff::new());
+            }
+            if let Some(rate) = self.rate {
+                *due = start + Duration::from_secs(count) / u32::from(rate.max(1));
+            }
+            progress.set(*finished, Some(messages.len() as u64));
+            Ok(())
+        };
+        state.borrow_mut().0.set(0, Some(messages.len() as u64));
+        let mut has_explained = false;
+        loop {
+            let result = block_on(batches::run(pending, limits, describe, &submit));
+            let (result, results) = (result.map_err(RequestError::other)?, results.borrow());
+            pending = still_pending(&results);
+            let reason = match (result, pending.first()) {
+                (Err(error), _) if !error.is_transient() => return Err(error),
+                (Err(error), _) => error.to_string(),
+                (Ok(()), None) => return Ok(()),
+                (Ok(()), Some(first)) => {
+                    line(results[*first].reason.as_deref().unwrap_or_default()).into_owned()
+                }
             };
-            let reason = line(results[*first].reason.as_deref().unwrap_or_default());
             if !std::mem::replace(&mut has_explained, true) {
                 complain(format!("Retrying: {reason}"));
             }
-            if !backoff.wait() {
+            if !state.borrow_mut().2.wait() {
                 return Err(RequestError::Other(format!("stopped retrying: {reason}")));
             }
         }
     }
 
-    /// Submits the messages whose indexes are in `batch` until the node responds.
-    fn submit(
+    /// Submits the messages whose indexes are in `batch`. Returns the number of final outcomes.
+    async fn submit(
         &self,
         admin: &AdminClient,
         messages: &[Selected],
         batch: &[usize],
-        results: &mut [Outcome],
-    ) -> Result<(), RequestError> {
+        results: &RefCell<&mut [Outcome]>,
+    ) -> Result<u64, RequestError> {
         let path = self.queue.path(&format!("/messages/{}", self.verb.name()));
         let positions = batch.iter().map(|it| messages[*it].position.clone());
         let request = MessageSelection {
@@ -186,26 +210,26 @@ impl Action {
             include_in_flight: self.include_in_flight,
             destination: self.destination.as_ref().map(Resource::arn),
         };
-        let mut backoff = Backoff::new();
-        loop {
-            let error = match admin.post::<MessageResults>(&path, &request, TIMEOUT) {
-                Ok(response) => {
-                    for (index, result) in batch.iter().zip(response.results) {
-                        results[*index].update(self.verb, result.outcome, result.reason);
-                    }
-                    return Ok(());
-                }
-                Err(error) if error.is_transient() => error,
-                Err(error) => return Err(error),
-            };
-            for index in batch {
+        let admin = admin.clone();
+        let response =
+            spawn_blocking(move || admin.post::<MessageResults>(&path, &request, TIMEOUT));
+        let (response, mut results) = (
+            response.await.map_err(RequestError::other)?,
+            results.borrow_mut(),
+        );
+        let response = response.inspect_err(|error| {
+            for index in batch.iter().filter(|_| error.is_transient()) {
                 results[*index].outcome = MessageOutcome::Retry;
                 results[*index].reason = Some(format!("The outcome is unknown: {error}."));
             }
-            if !backoff.wait() {
-                return Err(error);
-            }
+        })?;
+        for (index, result) in batch.iter().zip(response.results) {
+            results[*index].update(self.verb, result.outcome, result.reason);
         }
+        Ok(batch
+            .iter()
+            .filter(|it| !may_be_retried(results[**it].outcome))
+            .count() as u64)
     }
 }
 

@@ -59,6 +59,7 @@ pub(super) struct Selection {
 pub(super) struct Selected {
     pub(super) id: String,
     pub(super) position: String,
+    pub(super) group: Option<String>,
     sequence_number: Option<u128>,
 }
 
@@ -77,6 +78,7 @@ impl Selected {
             position: position.ok_or_else(|| {
                 RequestError::other("the node reported a message without its position")
             })?,
+            group: message.attributes.get("MessageGroupId").cloned(),
             sequence_number: number.and_then(|it| it.parse().ok()),
         })
     }
@@ -234,6 +236,7 @@ fn scan(
             Some(Found::Unreadable(Selected {
                 id: it.message_id?,
                 position: it.position?,
+                group: None,
                 sequence_number: None,
             }))
         });

@@ -74,7 +74,7 @@ enum QueueCommand {
     /// A name that ends in .fifo creates a FIFO queue. The command also succeeds if the queue
     /// already exists with the same attributes and delivery controls.
     Create(create::CreateArguments),
-    /// Send a message
+    /// Send a message, or each line of a file
     Send(send::SendArguments),
     /// Receive messages and print them
     ///

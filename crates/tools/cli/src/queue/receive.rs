@@ -97,7 +97,7 @@ pub(super) fn run(
             "no messages were deleted, because writing to standard output failed: {error}"
         ))
     })?;
-    let outcome = "could not be deleted and will be delivered again";
+    let outcome = "could not be deleted and may be delivered again";
     on_each(
         connection,
         &queue,
@@ -193,10 +193,24 @@ fn on_each(
         }
         entry
     };
-    let mut failures = Vec::new();
+    let (mut failures, mut has_stopped) = (Vec::new(), false);
     for batch in messages.chunks(BATCH_ENTRIES_MAX) {
         let input = json!({"Entries": Vec::from_iter(batch.iter().map(entry))});
-        let result: Value = connection.on_queue(queue, action, input)?;
+        let result = match has_stopped {
+            true => Err(RequestError::other(
+                "the command stopped before this message",
+            )),
+            false => connection.on_queue::<Value>(queue, action, input),
+        };
+        let result = result.unwrap_or_else(|error| {
+            has_stopped = true;
+            failures.extend(
+                batch
+                    .iter()
+                    .map(|it| format!("\n  {}: {error}", line(&it.message_id))),
+            );
+            Value::Null
+        });
         for failed in result["Failed"].as_array().into_iter().flatten() {
             let text = |name: &str| line(failed[name].as_str().unwrap_or_default()).into_owned();
             failures.push(format!("\n  {}: {}", text("Id"), text("Message")));
@@ -205,8 +219,8 @@ fn on_each(
     match failures.len() {
         0 => Ok(()),
         failed => Err(RequestError::Other(format!(
-            "{} {outcome}:{}",
-            count(failed, "message"),
+            "{failed} of {} {outcome}:{}",
+            count(messages.len(), "message"),
             failures.concat()
         ))),
     }

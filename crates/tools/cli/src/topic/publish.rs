@@ -1,18 +1,20 @@
 //! `squorum topic publish`: publishes a message and shows which subscriptions match it.
 
 use clap::Args;
-use serde_json::json;
+use serde_json::{Value, json};
 use squorum_admin_api::topic_match::TopicMatches;
 use squorum_admin_api::topics::SubscriptionProblem::Unconfirmed;
+use squorum_client::aws::{Client, Element, Service};
 use squorum_client::output::{Output, complain, count, render};
 use squorum_client::transport::TIMEOUT;
 use squorum_client::{RequestError, table};
 
-use crate::bodies::{Bodies, BodyArguments, send_lines};
+use crate::bodies::{Bodies, BodyArguments, Line};
 use crate::connection::Connection;
 use crate::outgoing::OutgoingArguments;
 use crate::reference::TopicNameArguments;
 use crate::resource::Resource;
+use crate::send_lines::Destination;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -54,11 +56,39 @@ pub(super) fn run(
             ));
         }
         Bodies::Lines(lines) => {
-            arguments.message.check_for_lines()?;
-            let ids = send_lines(&lines, |body| publish(connection, &topic, body, arguments))?;
-            let results = Vec::from_iter(ids.iter().map(|id| json!({"MessageId": id})));
-            let text = || format!("Published {} to {topic}.", count(ids.len(), "message"));
-            return output.choose(&json!({"Messages": results}), text);
+            let request = async |client: &Client, batch: Vec<(&Line, Option<String>)>| {
+                let mut form = vec![("TopicArn".to_owned(), topic.arn())];
+                for (number, (line, id)) in (1..).zip(batch) {
+                    let fields = fields(arguments, &line.body, line.group.clone(), id.as_deref());
+                    let fields = fields.chain([("Id".to_owned(), line.number.to_string())]);
+                    form.extend(fields.map(|(name, it)| {
+                        (
+                            format!("PublishBatchRequestEntries.member.{number}.{name}"),
+                            it,
+                        )
+                    }));
+                }
+                let result = client.query(Service::Sns, "PublishBatch", &form).await?;
+                let field = |it: &Element| (it.name.clone(), it.text.clone());
+                let list = |name| {
+                    Value::from_iter(
+                        result
+                            .items(name)
+                            .iter()
+                            .map(|it| Value::from_iter(it.children.iter().map(field))),
+                    )
+                };
+                Ok(Value::from_iter(
+                    ["Successful", "Failed"].map(|name| (name, list(name))),
+                ))
+            };
+            return Destination {
+                connection,
+                resource: &topic,
+                output,
+                request,
+            }
+            .send(lines, &arguments.message, "Published");
         }
     };
     let id = (!arguments.dry_run).then(|| publish(connection, &topic, &body, arguments));
@@ -95,12 +125,26 @@ fn publish(
     body: &str,
     arguments: &PublishArguments,
 ) -> Result<String, RequestError> {
+    let result = arguments.message.send(topic, |id| {
+        let form = fields(arguments, body, None, id).chain([("TopicArn".to_owned(), topic.arn())]);
+        connection.sns(topic, "Publish", &Vec::from_iter(form))
+    })?;
+    Ok(result.text_of("MessageId").to_owned())
+}
+
+/// Returns the request parameters that describe one message.
+fn fields(
+    arguments: &PublishArguments,
+    body: &str,
+    group: Option<String>,
+    id: Option<&str>,
+) -> impl Iterator<Item = (String, String)> + use<> {
     let message = &arguments.message;
     let mut fields = vec![
-        ("TopicArn".to_owned(), Some(topic.arn())),
         ("Message".to_owned(), Some(body.to_owned())),
         ("Subject".to_owned(), arguments.subject.clone()),
-        ("MessageGroupId".to_owned(), message.group.clone()),
+        ("MessageGroupId".to_owned(), group.or(message.group.clone())),
+        ("MessageDeduplicationId".to_owned(), id.map(str::to_owned)),
     ];
     for (number, (name, attribute)) in (1..).zip(message.attributes()) {
         let field = |name: &str| format!("MessageAttributes.entry.{number}.{name}");
@@ -111,13 +155,9 @@ fn publish(
             (field("Value.BinaryValue"), attribute.binary_value),
         ]);
     }
-    let result = message.send(topic, |id| {
-        let id = ("MessageDeduplicationId".to_owned(), id.map(str::to_owned));
-        let fields = fields.iter().cloned().chain([id]);
-        let parameters = Vec::from_iter(fields.filter_map(|(name, it)| Some((name, it?))));
-        connection.sns(topic, "Publish", &parameters)
-    })?;
-    Ok(result.text_of("MessageId").to_owned())
+    fields
+        .into_iter()
+        .filter_map(|(name, it)| Some((name, it?)))
 }
 
 fn find_matches(
