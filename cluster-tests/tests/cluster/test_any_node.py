@@ -204,6 +204,28 @@ def test_concurrent_permissions_and_tags_are_all_kept(three, on):
     assert len(queue.sqs.list_queue_tags(QueueUrl=queue.url)["Tags"]) == 12
 
 
+def test_concurrent_changes_each_get_their_own_outcome(three):
+    """The changes share log entries, and half of the creations conflict with an existing queue."""
+
+    def change(number: int) -> None:
+        name, place = f"shared{number}", three.places[number % 3]
+        with RawConnection(place.port, host=place.host) as connection:
+            url = connection.call("CreateQueue", {"QueueName": name}).json["QueueUrl"]
+            assert url.endswith(f"/{name}")
+            again = {"QueueName": name, "Attributes": {"DelaySeconds": str(number % 2)}}
+            assert connection.call("CreateQueue", again).status == (400 if number % 2 else 200)
+            if number % 5:
+                assert connection.call("DeleteQueue", {"QueueUrl": url}).status == 200
+
+    with ThreadPoolExecutor(48) as pool:
+        list(pool.map(change, range(150)))
+    for endpoint in three.endpoints:
+        urls = client.sqs(endpoint).list_queues(QueueNamePrefix="shared")["QueueUrls"]
+        assert [it.rpartition("/")[2] for it in urls] == sorted(
+            f"shared{number}" for number in range(0, 150, 5)
+        )
+
+
 def test_a_dead_letter_has_arrived_when_its_receive_returns(three, on):
     """A receive waits for at most 200 ms, so a slower one proves nothing."""
     queue_on(three.nodes[0], "dead")

@@ -98,6 +98,8 @@ pub enum Feature {
     CountHandover,
     /// A cluster can get its first replication factor while a member is joining or leaving.
     FactorDuringChanges,
+    /// An entry of the metadata group can hold several commands, and more calls are retained.
+    MetadataBatches,
 }
 
 impl Feature {
@@ -136,6 +138,7 @@ impl Feature {
             | Feature::RunEndTimes
             | Feature::CountHandover
             | Feature::FactorDuringChanges
+            | Feature::MetadataBatches
             | Feature::ConfirmedReceives => 18,
         }
     }

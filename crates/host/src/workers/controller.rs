@@ -4,12 +4,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::join_all;
 use squorum_cluster::tasks::warn_on_error;
 use tokio::time::{sleep, timeout};
 
 use crate::node::Node;
 
-/// Maximum number of work items to read and process at a time.
+/// Maximum number of work items in progress. Their commands share log entries.
 const ITEMS_MAX: usize = 256;
 /// How long to wait before looking at new work items. This gives the request that created an item
 /// time to finish it.
@@ -31,13 +32,15 @@ pub(super) async fn run(node: Arc<Node>) {
 async fn finish_all(node: &Node) {
     let (what, mut after) = ("could not read the pending queue changes", None);
     while let Some(items) = warn_on_error(what, node.meta.work(after, ITEMS_MAX)) {
-        for item in items.iter().filter(|item| !node.work.is_driven(item)) {
+        let idle = items.iter().filter(|item| !node.work.is_driven(item));
+        let finished = idle.map(async |item| {
             let (queue, driven) = (item.queue, node.work.drive(item.queue, item.kind).await);
             warn_on_error(
                 format_args!("could not apply a change of queue {queue} to all shards; will retry"),
                 driven,
             );
-        }
+        });
+        join_all(finished).await;
         match items.get(ITEMS_MAX - 1) {
             Some(last) => after = Some((last.queue, last.kind)),
             None => return,

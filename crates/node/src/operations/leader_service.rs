@@ -147,7 +147,7 @@ impl LeaderService {
             None => self.gateway()?.node.meta.propose_locally(command).await,
         };
         let result = match proposed {
-            Ok(applied) => propose_meta_response::Result::LogIndex(applied.index),
+            Ok(index) => propose_meta_response::Result::LogIndex(index),
             Err(SubmitError::OutcomeUnknown) => {
                 propose_meta_response::Result::OutcomeUnknown(proto::OutcomeUnknown {})
             }

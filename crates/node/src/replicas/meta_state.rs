@@ -21,10 +21,11 @@ use super::recent_outcomes::RecentOutcomes;
 use crate::quotas::MetadataUsage;
 use crate::restore_fence::RestoreFence;
 
-/// The index and outcome of an applied metadata entry. Each entry contains exactly one command.
+/// The outcome of a metadata command, with the index of its entry and its call ID.
 #[derive(Clone, Debug)]
-pub struct AppliedCommand {
+pub(crate) struct AppliedCommand {
     pub(crate) index: u64,
+    pub(crate) call_id: Vec<u8>,
     pub(crate) outcome: Outcome,
 }
 
@@ -129,7 +130,8 @@ fn feature_level(meta: &Meta) -> u32 {
 }
 
 impl ReplicatedState for MetaState {
-    type Outcome = AppliedCommand;
+    /// The index of the entry, by which its outcomes are found in [`RecentOutcomes`].
+    type Outcome = u64;
 
     fn apply(
         &mut self,
@@ -137,12 +139,12 @@ impl ReplicatedState for MetaState {
         entry: &Bytes,
         _wants_outcome: bool,
         txn: &mut Overlay<'_, StateStore>,
-    ) -> Result<AppliedCommand, StoreError> {
+    ) -> Result<u64, StoreError> {
         let entry = Entry::decode(entry.clone()).map_err(|error| {
             StoreError::Corruption(format!("could not decode log entry {index}: {error}"))
         })?;
         let MetaApplyResult {
-            mut outcomes,
+            outcomes,
             changed_queues,
             new_work,
             moves_changed,
@@ -165,15 +167,14 @@ impl ReplicatedState for MetaState {
         if restore_changed {
             self.new_restore = Some(RestoreState::read(txn)?);
         }
-        let outcome = outcomes.pop().filter(|_| outcomes.is_empty());
-        let outcome = outcome.ok_or_else(|| {
-            StoreError::Corruption(format!(
-                "log entry {index} does not contain exactly one command"
-            ))
-        })?;
-        let applied = AppliedCommand { index, outcome };
-        self.applied.push(applied.clone());
-        Ok(applied)
+        for (command, outcome) in entry.commands.iter().zip(outcomes) {
+            self.applied.push(AppliedCommand {
+                index,
+                call_id: command.call_id.to_vec(),
+                outcome,
+            });
+        }
+        Ok(index)
     }
 
     fn committing(&mut self, txn: &Overlay<'_, StateStore>) -> Result<(), StoreError> {

@@ -32,7 +32,6 @@ pub(crate) use self::incidents::Incidents;
 pub use self::incidents::{Expiry, SUSPECT_RECEIVES};
 pub(crate) use self::load::LoadMeter;
 pub use self::load::LoadSample;
-pub use self::meta_state::AppliedCommand;
 pub(crate) use self::meta_state::{MetaState, TaskNotifiers};
 pub use self::parts::GroupParts;
 pub use self::readiness::{ReadinessIndex, ReadinessTotals};

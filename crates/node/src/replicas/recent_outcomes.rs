@@ -1,7 +1,7 @@
 //! Stores the outcomes of the metadata entries that the local replica has applied most recently.
 //!
-//! When a gateway proposes a command to a remote leader, the leader returns only the index of the
-//! entry. The gateway waits until its own replica has applied that entry and then looks up the
+//! When a gateway proposes a command, the leader returns only the index of the entry that holds
+//! it. The gateway waits until its own replica has applied that entry and then looks up the
 //! outcome in this buffer. As a result, outcomes need no wire format, and clients always read their
 //! own writes.
 
@@ -16,7 +16,7 @@ use super::meta_state::AppliedCommand;
 
 /// Maximum number of outcomes to retain. If an outcome has been evicted, the gateway proposes the
 /// command again, which is safe because duplicates are detected.
-const KEPT_MAX: usize = 1024;
+const KEPT_MAX: usize = 4096;
 
 /// A bounded buffer of outcomes, ordered by log index. Cheap to clone.
 #[derive(Clone, Debug, Default)]
@@ -49,10 +49,11 @@ impl RecentOutcomes {
         self.shared.changed.notify_waiters();
     }
 
-    pub(crate) fn get(&self, index: u64) -> Option<Outcome> {
+    pub(crate) fn get(&self, index: u64, call_id: &[u8]) -> Option<Outcome> {
         let outcomes = self.shared.outcomes.lock();
-        let at = outcomes.binary_search_by_key(&index, |applied| applied.index);
-        Some(outcomes[at.ok()?].outcome.clone())
+        let from_entry = outcomes.range(outcomes.partition_point(|it| it.index < index)..);
+        let mut entry = from_entry.take_while(|it| it.index == index);
+        Some(entry.find(|it| it.call_id == call_id)?.outcome.clone())
     }
 
     /// Returns a future that completes when an entry is applied after this call.
@@ -70,13 +71,15 @@ mod tests {
         let recent = RecentOutcomes::default();
         let applied = |index| AppliedCommand {
             index,
+            call_id: vec![1],
             outcome: Outcome::Done,
         };
         recent.publish((1..=2 * KEPT_MAX as u64).map(|index| applied(index * 3)));
-        assert_eq!(recent.get(3), None);
-        assert_eq!(recent.get(6 * KEPT_MAX as u64), Some(Outcome::Done));
-        assert_eq!(recent.get(6 * KEPT_MAX as u64 - 1), None);
+        assert_eq!(recent.get(3, &[1]), None);
+        assert_eq!(recent.get(6 * KEPT_MAX as u64, &[1]), Some(Outcome::Done));
+        assert_eq!(recent.get(6 * KEPT_MAX as u64 - 1, &[1]), None);
+        assert_eq!(recent.get(6 * KEPT_MAX as u64, &[2]), None);
         recent.clear();
-        assert_eq!(recent.get(6 * KEPT_MAX as u64), None);
+        assert_eq!(recent.get(6 * KEPT_MAX as u64, &[1]), None);
     }
 }

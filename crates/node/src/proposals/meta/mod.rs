@@ -2,6 +2,7 @@
 
 mod attempts;
 mod confirmed;
+mod entries;
 mod region_mismatches;
 
 use std::sync::Arc;
@@ -17,7 +18,6 @@ use squorum_meta::{
     CALL_RETENTION_MS, Cluster, Command, MetaRejection, Outcome, QueueKey, RequestId, WorkItem,
     WorkKind, read,
 };
-use squorum_proto::meta::Entry;
 use squorum_proto::queue::command::Operation;
 use squorum_store::StateStore;
 use squorum_types::service::{ListQueues, MoveTask, Page, QueueInfo, QueueList, ServiceError};
@@ -31,12 +31,10 @@ use self::confirmed::Confirmations;
 use self::region_mismatches::RegionMismatchLog;
 use super::ProposalGate;
 use super::batch::SubmitError;
-use super::proposer::submit_error;
 use crate::error::{NodeError, failed_read, unavailable};
 use crate::proposals::LeaderClient;
 use crate::replicas::{
-    AppliedCommand, Directory, GroupParts, IdentityCache, MetaState, RecentOutcomes, StoredLevel,
-    TaskNotifiers,
+    Directory, GroupParts, IdentityCache, MetaState, RecentOutcomes, StoredLevel, TaskNotifiers,
 };
 use crate::restore_fence::RestoreFence;
 use crate::routing;
@@ -51,13 +49,14 @@ const _: () = assert!(2 * TimeLimits::LONGEST.request().as_millis() <= CALL_RETE
 /// A handle for reading from and proposing to the metadata group. Cheap to clone.
 #[derive(Clone)]
 pub struct MetaHandle {
-    pub group: Group<AppliedCommand>,
+    pub group: Group<u64>,
     /// Private, because borrowing it twice in one statement would deadlock with a commit.
     feature_level: watch::Receiver<u32>,
     pub stored_level: StoredLevel,
     pub identities: IdentityCache,
     pub fence: RestoreFence,
     pub gate: ProposalGate,
+    waiting: Arc<entries::Waiting>,
     confirmed: Confirmations,
     store: StateStore,
     directory: Directory,
@@ -111,6 +110,7 @@ impl MetaHandle {
                 identities,
                 fence: parts.fence.clone(),
                 gate: ProposalGate::default(),
+                waiting: Arc::default(),
                 confirmed: Confirmations::new(),
                 store: parts.store.clone(),
                 directory,
@@ -192,40 +192,18 @@ impl MetaHandle {
         deadline: Instant,
     ) -> Result<Outcome, SubmitError> {
         let (leader, term) = self.leader(deadline).await?;
-        if leader == self.group.node() {
-            return Ok(self.propose_locally(command.clone()).await?.outcome);
-        }
-        let encoded = Bytes::from(command.encode_to_vec());
-        let proposed = self.leaders.propose_meta(leader, encoded, deadline);
-        let index = self.unless_deposed(term, proposed).await?;
+        let index = if leader == self.group.node() {
+            self.propose_locally(command.clone()).await?
+        } else {
+            let encoded = Bytes::from(command.encode_to_vec());
+            let proposed = self.leaders.propose_meta(leader, encoded, deadline);
+            self.unless_deposed(term, proposed).await?
+        };
         self.wait_for_applied(index, deadline).await?;
         // Look up the outcome that the local replica computed when it applied the entry. The
         // outcome is missing only if the replica received the entry as part of a snapshot, or if
         // newer outcomes have pushed it out of the buffer.
-        self.recent.get(index).ok_or(SubmitError::OutcomeUnknown)
-    }
-
-    /// Proposes a command on this node. Fails if this node is not the leader.
-    pub(crate) async fn propose_locally(
-        &self,
-        command: squorum_proto::meta::Command,
-    ) -> Result<AppliedCommand, SubmitError> {
-        self.log_clock.wait_until_known().await;
-        let _in_flight = self.gate.enter().await;
-        let stamp = self.log_clock.stamp();
-        let entry = Entry {
-            now_ms: stamp.now.0,
-            // Always allow the entry to advance the group's log clock by any amount. This is safe
-            // for two reasons: the leader's own timestamps never jump, and no message depends on
-            // this clock. It times short periods, such as the one-minute waits before a queue
-            // name can be reused or a queue can be purged again, and the retention of call outcomes.
-            first_stamp: true,
-            wall_ahead_ms: stamp.wall_ahead_ms,
-            commands: vec![command],
-        };
-        let entry = Bytes::from(entry.encode_to_vec());
-        let applied = self.group.propose(entry).await;
-        applied.map_err(|error| submit_error(&error))
+        (self.recent.get(index, &command.call_id)).ok_or(SubmitError::OutcomeUnknown)
     }
 
     /// Returns the wall-clock time that the members agree on.

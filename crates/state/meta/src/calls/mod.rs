@@ -21,7 +21,7 @@ use bytes::Bytes;
 use squorum_proto::meta::call_row::Outcome as StoredOutcome;
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::{StoreError, Txn, View};
-use squorum_types::{QueueId, Timestamp};
+use squorum_types::{Feature, QueueId, Timestamp};
 
 pub use self::attempts::{ATTEMPT_RETENTION_MS, ATTEMPTS_MAX};
 pub(crate) use self::origin::Origin;
@@ -30,25 +30,24 @@ use crate::command::{Command, CreateQueueOutcome, DeleteQueueOutcome, RequestId}
 use crate::{MetaRejection, Outcome, keys, rows};
 
 /// How long we keep the outcome of a call, as measured by the log clock. An outcome may be evicted
-/// sooner if the number of stored calls reaches [`CALLS_MAX`].
+/// sooner if the number of stored calls reaches its limit.
 ///
 /// The outcome must be kept for as long as a duplicate proposal can still arrive. A node retries a
 /// proposal for 5 to 13 s, and a stalled connection or process can delay a duplicate by several more
 /// seconds. The rest of the retention period is a safety margin for clock adjustments.
 pub const CALL_RETENTION_MS: u64 = 60_000;
 
-/// Maximum number of calls whose outcomes we retain.
-///
-/// An outcome must not be evicted while a node is still retrying its proposal. With this limit,
-/// that would take more than 3,000 calls per second. The metadata group cannot reach such a rate,
-/// because every call needs its own log entry and most calls must also update shards.
-///
-/// Each call takes a few hundred bytes, so the rows use a few megabytes of disk space in total.
-/// They are not held in memory.
+/// Maximum number of calls whose outcomes we retain below [`Feature::MetadataBatches`].
 pub const CALLS_MAX: u64 = 16_384;
 
+/// Maximum number of calls whose outcomes we retain. Each takes a few hundred bytes on disk.
+///
+/// An outcome must not be evicted while a node is still retrying its proposal. With this limit,
+/// that would take more than 50,000 calls per second for 5 s.
+const BATCHED_CALLS_MAX: u64 = 16 * CALLS_MAX;
+
 /// Maximum number of expired calls to delete while applying a single log entry. This limit does not
-/// apply to calls that are evicted because [`CALLS_MAX`] was reached.
+/// apply to calls that are evicted because too many are stored.
 const SWEEP_CALLS_PER_ENTRY: usize = 64;
 
 const ROW_NAME: &str = "call row";
@@ -107,7 +106,14 @@ fn store_outcome<V: View>(
     let number = context.state.next_call;
     context.state.next_call += 1;
     context.txn.put(&keys::call_number(number), &call.0);
-    if context.state.next_call - context.state.first_call > CALLS_MAX {
+    let cluster = context.cluster.as_ref();
+    let is_batched = cluster.is_some_and(|it| it.feature_level.has(Feature::MetadataBatches));
+    let count_max = if is_batched {
+        BATCHED_CALLS_MAX
+    } else {
+        CALLS_MAX
+    };
+    if context.state.next_call - context.state.first_call > count_max {
         let (oldest, _) = oldest(context)?;
         delete_oldest(context, oldest);
     }

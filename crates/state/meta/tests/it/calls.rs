@@ -9,14 +9,16 @@ use squorum_meta::command::{
     SetAttributesOutcome, StartMove, StartMoveOutcome, TagQueue, TagsOutcome, WorkDone,
 };
 use squorum_meta::{
-    CALL_RETENTION_MS, CALLS_MAX, Command, Meta, MetaRejection, Outcome, WorkKind, key_range, read,
+    CALL_RETENTION_MS, CALLS_MAX, Command, FeatureLevel, Meta, MetaRejection, Outcome, WorkKind,
+    key_range, read,
 };
 use squorum_proto::meta as proto;
 use squorum_store::memory::MemoryStore;
 use squorum_store::{Cursor, Store, View};
 use squorum_types::service::MoveStatus;
 use squorum_types::{
-    AccountId, AttributeChanges, Permission, PermissionError, QueueArn, QueueId, RedrivePolicy,
+    AccountId, AttributeChanges, Feature, Permission, PermissionError, QueueArn, QueueId,
+    RedrivePolicy,
 };
 
 use crate::support::{apply, bootstrapped, create_command, default_key, entry, request};
@@ -344,6 +346,26 @@ fn calls_are_bounded_and_swept_in_batches() {
             break;
         }
     }
+}
+
+#[test]
+fn more_calls_are_retained_once_entries_hold_several_commands() {
+    let store = MemoryStore::new();
+    let meta = Meta::open(&store).unwrap();
+    let mut run = Run { store, meta };
+    let mut bootstrap = crate::support::bootstrap();
+    bootstrap.feature_level = FeatureLevel::at(Feature::MetadataBatches.level());
+    run.call(1, &Command::Bootstrap(bootstrap));
+    run.call(2, &create("a"));
+    run.call(3, &tag("first"));
+    let calls = (10..10 + CALLS_MAX).map(|call| tag("later").encode_with_call(request(call)));
+    let entry = proto::Entry {
+        commands: calls.collect(),
+        ..entry(0, &[])
+    };
+    apply(&run.store, &mut run.meta, &entry).unwrap();
+    run.call(3, &tag("first"));
+    assert_eq!(run.value("k").as_deref(), Some("later"));
 }
 
 #[test]
