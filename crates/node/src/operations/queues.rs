@@ -116,7 +116,7 @@ impl Gateway {
         caller: &Caller,
         request: &ListQueues,
     ) -> Result<QueueList, ServiceError> {
-        self.node.meta.confirm().await?;
+        self.node.meta.catch_up().await?;
         self.node
             .meta
             .list(&caller.account, &caller.region, request)
@@ -127,7 +127,7 @@ impl Gateway {
         queue: &QueueInfo,
         page: &Page,
     ) -> Result<QueueList, ServiceError> {
-        self.node.meta.confirm().await?;
+        self.node.meta.catch_up().await?;
         let key = QueueKey::from_info(queue);
         self.node.meta.list_dead_letter_sources(&key, page)
     }
@@ -208,7 +208,7 @@ impl Gateway {
         for sources in sources.queues.chunks(CONCURRENT_SOURCES_MAX) {
             let configured = sources
                 .iter()
-                .map(|source| self.node.work.drive(source.id, WorkKind::Configure));
+                .map(|(source, _)| self.node.work.drive(*source, WorkKind::Configure));
             try_join_all(configured).await?;
         }
         Ok(())

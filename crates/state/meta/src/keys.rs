@@ -198,10 +198,10 @@ pub(crate) fn parse_region(row: &[u8]) -> Option<Region> {
     Region::parse(std::str::from_utf8(region).ok()?)
 }
 
-/// Returns `true` if `row` is a key that ends with the name of an internal queue.
-pub(crate) fn is_internal_name(row: &[u8]) -> bool {
-    let name = row.rsplit(|byte| *byte == SEPARATOR).next();
-    name.is_some_and(|name| name.starts_with(&[QueueName::INTERNAL_PREFIX as u8]))
+/// Extracts the queue name that ends the key of a name row or of a dead-letter source.
+pub(crate) fn parse_name(row: &[u8]) -> Option<QueueName> {
+    let name = row.rsplit(|byte| *byte == SEPARATOR).next()?;
+    QueueName::parse_stored(str::from_utf8(name).ok()?).ok()
 }
 
 /// Returns the key range of the queue names that start with `prefix`. If `after` is given, the

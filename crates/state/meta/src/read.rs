@@ -5,7 +5,6 @@
 
 use std::fmt;
 use std::ops::Range;
-use std::sync::Arc;
 
 use bytes::Bytes;
 use squorum_proto::meta as proto;
@@ -128,14 +127,7 @@ pub fn has_queues<V: View>(
     account: &AccountId,
     region: &Region,
 ) -> Result<bool, StoreError> {
-    let range = keys::names(account, region, "", None);
-    let mut cursor = view.scan(&range.start..&range.end)?;
-    while let Some((key, _)) = cursor.next()? {
-        if !keys::is_internal_name(key) {
-            return Ok(true);
-        }
-    }
-    Ok(false)
+    Ok(list_queues(view, account, region, "", None, 0)?.has_more)
 }
 
 /// Looks up a queue by ID. A deleted queue is still returned until every shard has dropped it.
@@ -200,7 +192,7 @@ pub fn list_dead_letter_sources<V: View>(
     list(view, keys::dead_letter_sources(target, after), count_max)
 }
 
-/// Scans the name rows in `range` and loads the queue for each name.
+/// Scans the name rows in `range`. A deleted queue has none, so the queues' own rows are not read.
 fn list<V: View>(
     view: &V,
     range: Range<Vec<u8>>,
@@ -210,12 +202,11 @@ fn list<V: View>(
     let mut cursor = view.scan(&range.start..&range.end)?;
     let mut queues = Vec::new();
     // The cursor does not see concurrent writes, so this loop always terminates.
-    while cursor.advance()? {
+    while let Some((key, _)) = cursor.next()? {
+        let name =
+            keys::parse_name(key).ok_or_else(|| rows::corrupt("name row", "malformed key"))?;
         // The names of internal queues sort after all other names.
-        if cursor
-            .row()
-            .is_some_and(|(key, _)| keys::is_internal_name(key))
-        {
+        if name.is_internal() {
             break;
         }
         if queues.len() == count_max {
@@ -225,10 +216,8 @@ fn list<V: View>(
             });
         }
         let value = cursor.value_bytes().unwrap_or_default();
-        let name: proto::NameRow = rows::decode(value)?;
-        if let Some(record) = live_queue(view, QueueId(name.queue))? {
-            queues.push(Arc::new(record.info));
-        }
+        let row: proto::NameRow = rows::decode(value)?;
+        queues.push((QueueId(row.queue), name));
     }
     Ok(QueueList {
         queues,

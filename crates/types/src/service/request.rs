@@ -1,9 +1,9 @@
-use std::sync::Arc;
-
 use bytes::Bytes;
 
-use super::{MoveTask, QueueInfo};
-use crate::{AttributeChanges, MessageId, QueueAttributes, QueueName, QueueTags, Timestamp};
+use super::MoveTask;
+use crate::{
+    AttributeChanges, MessageId, QueueAttributes, QueueId, QueueName, QueueTags, Timestamp,
+};
 
 /// The result of an earlier attempt of a request. If a client retries the request after the queue
 /// has been deleted, we return this result rather than reporting that the queue does not exist.
@@ -41,7 +41,7 @@ pub struct Page {
 
 #[derive(Clone, Debug)]
 pub struct QueueList {
-    pub queues: Vec<Arc<QueueInfo>>,
+    pub queues: Vec<(QueueId, QueueName)>,
     /// Whether more queues follow the last one in `queues`.
     pub has_more: bool,
 }

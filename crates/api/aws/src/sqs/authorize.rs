@@ -114,8 +114,13 @@ impl Context<'_> {
             let list = queue.as_ref().map(|_| ListQueues { prefix, page });
             let listed = self.service.list_queues(self.caller, list).await?;
             let mut pacer = Pacer::start();
-            for other in &listed.queues {
+            for (_, name) in &listed.queues {
                 pacer.pace().await;
+                let found = self.service.find_queue(self.caller, &arn.account, name);
+                let other = &match found.await {
+                    Err(ServiceError::QueueDoesNotExist) => continue,
+                    found => found?,
+                };
                 let redrive = other.attributes.redrive_policy.as_ref();
                 if redrive.is_some_and(|redrive| redrive.target == arn) {
                     self.authorize_send(other)?;
@@ -124,7 +129,7 @@ impl Context<'_> {
                     allowed.push(other.id);
                 }
             }
-            after = listed.queues.last().map(|last| last.name.clone());
+            after = listed.queues.last().map(|(_, name)| name.clone());
             if !listed.has_more || after.is_none() {
                 break;
             }

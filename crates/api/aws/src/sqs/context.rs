@@ -6,10 +6,10 @@ use bytes::Bytes;
 use percent_encoding::percent_decode;
 use squorum_pipeline::Backend;
 use squorum_pipeline::Call;
-use squorum_types::Caller;
 use squorum_types::cause::{ERROR_HEADER, truncate};
 use squorum_types::names::is_misspelling;
 use squorum_types::service::{Authorized, QueueInfo};
+use squorum_types::{AccountId, Caller, QueueName};
 
 use super::error::ApiError;
 use super::message_attributes::trace_header_of;
@@ -28,9 +28,8 @@ pub(super) struct Context<'a> {
 }
 
 impl Context<'_> {
-    pub(super) fn queue_url(&self, queue: &QueueInfo) -> String {
-        let account = queue.account.as_str();
-        [self.base_url, "/", account, "/", queue.name.as_str()].concat()
+    pub(super) fn queue_url(&self, account: &AccountId, name: &QueueName) -> String {
+        [self.base_url, "/", account.as_str(), "/", name.as_str()].concat()
     }
 
     /// Returns the error that the consumer reports in the request's `Squorum-Error` header.

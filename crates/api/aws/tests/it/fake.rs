@@ -117,6 +117,7 @@ impl State {
             .map(|queue| queue.info.clone())
             .filter(|info| info.account == caller.account && info.region == caller.region)
             .filter(|info| info.name.as_str() > after && chosen(info))
+            .map(|info| (info.id, info.name.clone()))
             .collect();
         let more = queues.len() > page.count_max;
         queues.truncate(page.count_max);

@@ -47,11 +47,10 @@ impl TaskStep<'_> {
         };
         let key = QueueKey::from_info(self.info);
         let sources = self.meta.list_dead_letter_sources(&key, &page)?.queues;
-        let mut routes: Vec<_> = sources
-            .iter()
-            .filter(|source| self.task.may_send_to(source.id))
-            .map(|source| self.route(source.id.0, source))
-            .collect();
+        let mut routes = Vec::new();
+        for (id, _) in sources.iter().filter(|it| self.task.may_send_to(it.0)) {
+            routes.extend(self.meta.live_queue(*id)?.map(|it| self.route(id.0, &it)));
+        }
         for (origin, name) in &state.origins {
             // The source queue may have been deleted since we found it. Its messages then have no
             // destination, which causes the task to fail.

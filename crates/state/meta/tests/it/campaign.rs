@@ -226,7 +226,7 @@ impl Run {
         names.sort();
         assert_eq!(list.has_more, names.len() > count_max);
         names.truncate(count_max);
-        let listed: Vec<_> = list.queues.iter().map(|info| &info.name).collect();
+        let listed: Vec<_> = list.queues.iter().map(|(_, name)| name).collect();
         assert_eq!(listed, names);
     }
 
@@ -260,7 +260,7 @@ impl Run {
         });
         assert_eq!(list.has_more, sources.len() > count_max);
         sources.truncate(count_max);
-        let listed: Vec<_> = list.queues.iter().map(|info| info.id).collect();
+        let listed: Vec<_> = list.queues.iter().map(|(id, _)| *id).collect();
         assert_eq!(listed, sources);
     }
 

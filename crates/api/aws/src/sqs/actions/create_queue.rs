@@ -50,7 +50,7 @@ pub(super) async fn handle(
         }
         created => created?,
     };
-    let queue_url = Some(context.queue_url(&queue).into());
+    let queue_url = Some(context.queue_url(&queue.account, &queue.name).into());
     Ok(Response::json(&CreateQueueResult { queue_url })?)
 }
 

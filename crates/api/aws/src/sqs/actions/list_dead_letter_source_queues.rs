@@ -14,7 +14,7 @@ pub(super) async fn handle(
     let page = paging.page.clone();
     let service = context.service;
     let found = service.list_dead_letter_sources(context.caller, queue, page);
-    let (queue_urls, next_token) = paging.render(context, &found.await?);
+    let (queue_urls, next_token) = paging.render(context, &queue.account, &found.await?);
     Ok(Response::json(&ListDeadLetterSourceQueuesResult {
         queue_urls,
         next_token,

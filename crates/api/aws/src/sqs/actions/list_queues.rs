@@ -20,7 +20,7 @@ pub(super) async fn handle(
     };
     let list = allowed.map(|()| list);
     let found = context.service.list_queues(context.caller, list).await?;
-    let (queue_urls, next_token) = paging.render(context, &found);
+    let (queue_urls, next_token) = paging.render(context, &context.caller.account, &found);
     Ok(Response::json(&ListQueuesResult {
         queue_urls,
         next_token,

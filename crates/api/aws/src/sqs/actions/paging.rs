@@ -2,9 +2,9 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use squorum_types::QueueName;
 use squorum_types::limits::LIST_QUEUES_MAX;
 use squorum_types::service::{Page, QueueList};
+use squorum_types::{AccountId, QueueName};
 
 use crate::shape::{Integer, List, Text};
 use crate::sqs::context::Context;
@@ -47,15 +47,14 @@ impl Paging {
     pub(super) fn render(
         &self,
         context: &Context<'_>,
+        account: &AccountId,
         list: &QueueList,
     ) -> (List<Text<'static>>, Option<Text<'static>>) {
         let last = list.queues.last();
         let last = last.filter(|_| self.wants_token && list.has_more);
-        let urls = list.queues.iter();
-        let urls: Vec<_> = urls
-            .map(|queue| Text::from(context.queue_url(queue)))
-            .collect();
-        let token = last.map(|queue| encode_token(&queue.name).into());
+        let url = |(_, name): &(_, _)| Text::from(context.queue_url(account, name));
+        let urls = Vec::from_iter(list.queues.iter().map(url));
+        let token = last.map(|(_, name)| encode_token(name).into());
         (urls.into(), token)
     }
 }
