@@ -81,6 +81,15 @@ impl<'a> Document<'a> {
         Some(Document { text, index })
     }
 
+    /// Removes from the index every object member whose key `is_kept` rejects. Returns the
+    /// approximate length of the text that remains reachable.
+    pub(crate) fn retain(&mut self, is_kept: &impl Fn(&str) -> bool) -> usize {
+        let mut index = Vec::with_capacity(self.index.len());
+        let bytes = self.root().copy_index(&mut index, is_kept);
+        self.index = index;
+        bytes
+    }
+
     pub fn root(&self) -> Node<'_> {
         Node {
             text: &self.text,
@@ -114,9 +123,9 @@ fn tokens(text: &[u8]) -> impl Iterator<Item = usize> {
 
 /// Returns the length of the token at the start of `text`, which is at least one byte.
 fn token_length(text: &[u8]) -> usize {
-    match text[0] {
-        b'[' | b']' | b'{' | b'}' => 1,
-        b'"' => {
+    match text.first() {
+        None | Some(b'[' | b']' | b'{' | b'}') => 1,
+        Some(b'"') => {
             let mut at = 1;
             loop {
                 at += match text.get(at) {
@@ -214,6 +223,24 @@ impl<'a> Node<'a> {
         };
         let named = children.members().filter(|(name, _)| name == key);
         named.last().map(|(_, member)| member)
+    }
+
+    /// Implements [`Document::retain`]. The recursion is limited by [`DEPTH_MAX`].
+    fn copy_index(self, index: &mut Vec<u32>, is_kept: &impl Fn(&str) -> bool) -> usize {
+        let (start, mut bytes) = (index.len(), 2);
+        index.extend(self.index[self.position..self.end()].iter().take(2));
+        let (Value::Array(mut children) | Value::Object(mut children)) = self.value() else {
+            return token_length(self.rest().as_bytes());
+        };
+        while let Some(child) = children.next() {
+            let member = self.is_object().then(|| children.next()).flatten();
+            if member.is_none() || matches!(child.value(), Value::String(key) if is_kept(&key)) {
+                bytes += child.copy_index(index, is_kept) + 1;
+                bytes += member.map_or(0, |it| it.copy_index(index, is_kept));
+            }
+        }
+        index[start + 1] = index.len() as u32;
+        bytes
     }
 
     /// Returns the remainder of the text, starting at this value.

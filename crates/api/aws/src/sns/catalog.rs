@@ -1,7 +1,7 @@
 //! A cache of parsed topics, which saves us from parsing a topic's access policy and filter
 //! policies on every publish.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -62,6 +62,8 @@ struct Cached {
 pub(super) struct ParsedTopic {
     pub(super) topic: Topic,
     pub(super) subscribers: Vec<Subscriber>,
+    /// The keys that any filter policy tests in the body of a message.
+    pub(super) body_keys: BTreeSet<String>,
 }
 
 /// A set of protocols whose subscribers receive the same text.
@@ -183,10 +185,17 @@ impl Stored {
         let sizes = subscriptions.iter().map(Message::encoded_len);
         let bytes = topic.record.value.encoded_len() + sizes.sum::<usize>();
         let subscribers = subscriptions.into_iter().map(|it| Subscriber::parse(&it));
-        let subscribers: Option<_> = subscribers.collect();
+        let subscribers: Option<Vec<_>> = subscribers.collect();
         let subscribers =
             subscribers.ok_or_else(|| internal("could not parse a stored subscription"))?;
-        Ok((ParsedTopic { topic, subscribers }, bytes))
+        let of_body = subscribers.iter().filter(|it| it.filters_body);
+        let filters = of_body.flat_map(|it| &it.filter);
+        let parsed = ParsedTopic {
+            body_keys: filters.flat_map(FilterPolicy::keys).collect(),
+            topic,
+            subscribers,
+        };
+        Ok((parsed, bytes))
     }
 }
 

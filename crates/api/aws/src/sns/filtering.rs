@@ -1,8 +1,8 @@
 //! Applies the filter policies of a topic's subscriptions to a message.
 //!
-//! Each filter policy scans the message once, so filtering a large message against many policies
-//! can be slow. To avoid delaying other requests, the work is done on a separate thread unless it
-//! is expected to finish quickly.
+//! Each filter policy scans the message once, although a small body is first reduced to the keys
+//! that the policies test. To avoid delaying other requests, the work is done on a separate thread
+//! unless it is expected to finish quickly.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -43,8 +43,12 @@ impl Filtering {
         message: &Notification,
     ) -> Result<Vec<&'a Subscriber>, SnsError> {
         let subscribers = &parsed_topic.subscribers;
-        if bytes_to_read(subscribers, message) <= INLINE_BYTES_MAX {
-            let mut parsed = ParsedMessage::default();
+        let (mut parsed, mut body_bytes) = (ParsedMessage::default(), message.message.len());
+        if !parsed_topic.body_keys.is_empty() && body_bytes <= INLINE_BYTES_MAX {
+            let body = parsed.body.insert(Filterable::from_body(&message.message));
+            body_bytes = body.retain(|key| parsed_topic.body_keys.contains(key));
+        }
+        if bytes_to_read(subscribers, message, body_bytes) <= INLINE_BYTES_MAX {
             let accepted = subscribers.iter().filter(|it| parsed.passes(it, message));
             return Ok(accepted.collect());
         }
@@ -76,12 +80,12 @@ impl Filtering {
     }
 }
 
-fn bytes_to_read(subscribers: &[Subscriber], message: &Notification) -> usize {
+fn bytes_to_read(subscribers: &[Subscriber], message: &Notification, body_bytes: usize) -> usize {
     let attributes = message.attributes.iter();
     let attribute_bytes = attributes.map(|it| it.name.len() + it.value.len()).sum();
     let filtered = subscribers.iter().filter(|it| it.filter.is_some());
     let bytes = filtered.map(|subscriber| match subscriber.filters_body {
-        true => message.message.len(),
+        true => body_bytes,
         false => attribute_bytes,
     });
     bytes.sum()

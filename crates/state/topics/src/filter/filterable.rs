@@ -31,6 +31,15 @@ impl Filterable {
         Filterable(object.map_or(Content::Nothing, Content::Body))
     }
 
+    /// Discards the parts of a body that no policy tests, and returns the size of the rest in bytes.
+    pub fn retain(&mut self, is_tested: impl Fn(&str) -> bool) -> usize {
+        let Content::Body(document) = &mut self.0 else {
+            return 0;
+        };
+        // A key of the message can contain dots, and then spans several parts of a path.
+        document.retain(&|key| is_tested(key.split('.').next().unwrap_or(key)))
+    }
+
     /// Prepares message attributes for filtering. The attribute names must be unique.
     pub fn from_attributes(attributes: &[NotificationAttribute]) -> Filterable {
         let member = |it: &NotificationAttribute| Some((it.name.clone(), value_of(it)?));

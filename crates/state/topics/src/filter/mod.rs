@@ -44,6 +44,11 @@ impl FilterPolicy {
         self.is_nested
     }
 
+    /// Returns the parts of the paths that the policy tests, for [`Filterable::retain`].
+    pub fn keys(&self) -> impl Iterator<Item = String> {
+        (self.paths.iter()).flat_map(|it| it.split_terminator('.').map(str::to_owned))
+    }
+
     /// Applies the checks that a policy must pass unless it is already stored. Earlier versions
     /// accepted the policies that this rejects.
     pub fn check_new(&self) -> Result<(), FilterError> {

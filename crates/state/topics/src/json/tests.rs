@@ -59,6 +59,20 @@ fn nesting_is_unlimited() {
 }
 
 #[test]
+fn retaining_keys_removes_the_other_members_at_every_depth() {
+    let deep = r#"{"a":"#.repeat(1_000) + "1" + &"}".repeat(1_000);
+    let kept = r#"{"a":[1,{"a":"x"},{}],"b":{}}"#;
+    let text = format!(r#"{{"z":{deep},"\u0061":[1,[{{"z":2,"a":"x"}}],{{}}],"b":{{"z":[]}}}}"#);
+    let retain = |text: &str| {
+        let mut document = Document::parse(text)?;
+        let bytes = document.retain(&|key| key != "z");
+        Some((tree(document.root()), bytes < 2 * kept.len()))
+    };
+    assert_eq!(retain(&text), parse(kept).zip(Some(true)));
+    assert_eq!(retain(&deep), parse(&deep).zip(Some(false)));
+}
+
+#[test]
 fn invalid_documents_are_rejected() {
     for text in [
         "",

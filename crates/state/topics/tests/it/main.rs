@@ -36,7 +36,14 @@ fn policies_agree_with_the_naive_matcher() {
         };
         for _ in 0..MESSAGES_PER_POLICY {
             let message = generator::message(&mut random, 2);
-            let is_match = policy.matches(&Filterable::from_body(message.to_string().as_bytes()));
+            let mut body = Filterable::from_body(message.to_string().as_bytes());
+            let is_match = policy.matches(&body);
+            body.retain(|key| policy.keys().any(|it| it == key));
+            assert_eq!(
+                policy.matches(&body),
+                is_match,
+                "seed {seed}: {json} on the tested part of {message}"
+            );
             assert_eq!(
                 is_match,
                 naive::is_match(&json, &message),
