@@ -8,6 +8,7 @@ from datetime import datetime, timedelta, timezone
 import pytest
 
 from squorum_tests.nodes.cluster import NODES, on_loopback, started
+from squorum_tests.sqs.bulk import in_parallel
 from squorum_tests.sqs.queue import Queue, create_queue, md5
 from squorum_tests.sqs.schedule import (
     FUTURE,
@@ -69,6 +70,22 @@ def test_no_expression_runs_early(group, queue):
 
 
 @pytest.mark.core
+def test_schedules_that_are_due_together_each_run_once(group, queue):
+    """There are enough of them for the runner to issue several receives at a time."""
+    names = sorted(str(number) for number in range(100))
+
+    def prepare(due: int) -> Queue:
+        jobs = queue()
+        in_parallel(
+            lambda it: group.create(f"{it}-{due}", jobs.arn, at(due), Input=str(it)), len(names)
+        )
+        return jobs
+
+    _, jobs = in_time(prepare)
+    assert bodies(jobs, len(names)) == names
+    assert_no_run(group, jobs)
+
+
 def test_the_body_is_the_input(group, queue):
     jobs, inputs = queue(), ['grüße ✓ <&> "quoted"\nsecond line', "x" * 256_000]
     for number, text in enumerate(inputs):

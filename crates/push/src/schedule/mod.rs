@@ -28,7 +28,9 @@ use crate::Recorder;
 /// The lease also limits the delay that a failed runner causes.
 const LEASE_SECONDS: u32 = 5;
 /// Maximum number of batches of up to ten schedules that all jobs of a node process at a time.
-const BATCHES_MAX: usize = 32;
+const BATCHES_MAX: usize = 64;
+/// Maximum number of receives that a job issues together, so that they share a log entry.
+const RECEIVES_MAX: usize = 16;
 /// Maximum time between receives. The node wakes the job when a schedule is due.
 const WAIT_MAX: Duration = Duration::from_secs(60);
 const CLOCK_INTERVAL: Duration = Duration::from_secs(10);
@@ -77,15 +79,17 @@ pub(crate) struct GroupJob {
 impl GroupJob {
     /// Runs until the sender of `stop` is dropped, and then finishes the runs in progress.
     pub(crate) async fn run(self, stop: watch::Receiver<bool>) {
-        let batches = unfold(stop, |mut stop| async {
+        let job = &self;
+        let batches = unfold((stop, 1), |(mut stop, receives)| async move {
             let batch = tokio::select! {
                 biased;
                 _ = stop.changed() => return None,
-                batch = self.next_batch() => batch,
+                batch = job.next_batch(receives) => batch,
             };
-            Some((batch, stop))
+            // This doubles the number of receives for as long as they all return ten schedules.
+            let receives = (batch.0.len() / 10 * 2).clamp(1, RECEIVES_MAX);
+            Some((batch, (stop, receives)))
         });
-        let job = &self;
         let process = |(schedules, share): (Vec<StoredSchedule>, Share)| async move {
             join_all(schedules.into_iter().map(|it| job.process(it))).await;
             drop(share);
@@ -93,7 +97,7 @@ impl GroupJob {
         batches.for_each_concurrent(None, process).await;
     }
 
-    async fn next_batch(&self) -> (Vec<StoredSchedule>, Share) {
+    async fn next_batch(&self, receives: usize) -> (Vec<StoredSchedule>, Share) {
         let Shared { host, batches, .. } = &*self.shared;
         let claimant = Claimant::new(self.arn.account.as_str(), self.queue.id);
         loop {
@@ -104,13 +108,21 @@ impl GroupJob {
             if let Some(now) = now {
                 let cutoff = Timestamp(now.0.saturating_sub(FAILURES_KEPT_MS));
                 self.activity().forget_failures_until(cutoff);
-                let share = batches.acquire(claimant, 1).await;
-                match host.receive_schedules(&self.queue, LEASE_SECONDS).await {
-                    Ok(schedules) if !schedules.is_empty() => return (schedules, share),
-                    Ok(_) | Err(ServiceError::QueueDoesNotExist) => {}
-                    Err(error) => self
-                        .recorder
-                        .failure(&format!("cannot read the schedules: {error}")),
+                let mut share = batches.acquire(claimant, receives).await;
+                let receive = |_| host.receive_schedules(&self.queue, LEASE_SECONDS);
+                let mut schedules = Vec::new();
+                for received in join_all((0..receives).map(receive)).await {
+                    match received {
+                        Ok(more) => schedules.extend(more),
+                        Err(ServiceError::QueueDoesNotExist) => {}
+                        Err(error) => self
+                            .recorder
+                            .failure(&format!("cannot read the schedules: {error}")),
+                    }
+                }
+                if !schedules.is_empty() {
+                    share.shrink_to(schedules.len().div_ceil(10));
+                    return (schedules, share);
                 }
             }
             sleep(PAUSE).await;

@@ -49,7 +49,8 @@ pub async fn list(
         }
         has_capacity
     };
-    let next = scan(store, query, |reads, _| reads < PAGE_READS_MAX, add).await?;
+    let may_read = |reads, _| reads < PAGE_READS_MAX;
+    let next = scan(store, query, count_max + 1, may_read, add).await?;
     Ok(Page { schedules, next })
 }
 
@@ -63,7 +64,8 @@ pub async fn count(
         count += 1;
         true
     };
-    let next = scan(store, query, |_, entries| entries < COUNTED_MAX, add).await?;
+    let may_read = |_, entries| entries < COUNTED_MAX;
+    let next = scan(store, query, ENTRIES_MAX, may_read, add).await?;
     Ok((count, next.is_none()))
 }
 
@@ -72,6 +74,7 @@ pub async fn count(
 async fn scan(
     store: &dyn ScheduleStore,
     query: Query<'_>,
+    first_read_count: usize,
     may_read: fn(usize, usize) -> bool,
     mut accept: impl FnMut(&GroupArn, &str, Summary) -> bool,
 ) -> Result<Option<String>, ScheduleError> {
@@ -92,15 +95,16 @@ async fn scan(
         let is_resumed = arn.name() == after_group;
         let mut after = if is_resumed { after_name } else { "" }.to_owned();
         loop {
+            let count = ENTRIES_MAX.min(first_read_count + examined);
             let entries = match may_read(reads, examined) {
-                true => store.list_entries(&queue, query.prefix, &after, ENTRIES_MAX),
+                true => store.list_entries(&queue, query.prefix, &after, count),
                 false => return Ok(position(&after)),
             };
             let entries = match entries.await {
                 Err(ServiceError::QueueDoesNotExist) => Vec::new(),
                 entries => entries?,
             };
-            let is_last = entries.len() < ENTRIES_MAX;
+            let is_last = entries.len() < count;
             (reads, examined) = (reads + 1, examined + entries.len());
             for Entry { name, summary, .. } in entries {
                 let is_selected = !summary.is_tombstone && (query.filter)(&name, &summary);
