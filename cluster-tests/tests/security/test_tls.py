@@ -54,6 +54,21 @@ def encrypted(node: Node, ca):
     )
 
 
+@pytest.mark.parametrize("version", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])
+def test_a_returning_client_resumes_its_session(node, certificates, version):
+    context = ssl.create_default_context(cafile=certificates / "ca.pem")
+    context.maximum_version = version
+    address = ("127.0.0.1", int(node.endpoint.rpartition(":")[2]))
+    session = None
+    for is_returning in (False, True, True):
+        plain = socket.create_connection(address, timeout=60)
+        with context.wrap_socket(plain, server_hostname=address[0], session=session) as connection:
+            connection.sendall(b"GET /health HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n")
+            assert connection.recv(4096).startswith(b"HTTP/1.1 ")
+            assert connection.session_reused == is_returning
+            session = connection.session
+
+
 def test_both_are_served_on_one_port(node, certificates):
     sqs = encrypted(node, certificates / "ca.pem")
     url = sqs.create_queue(QueueName="jobs")["QueueUrl"]
