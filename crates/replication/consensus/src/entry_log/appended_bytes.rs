@@ -33,7 +33,7 @@ impl AppendedBytes {
 
     /// Records that the given number of entries were appended. `last` is the index of the final
     /// entry.
-    pub(super) fn append(&self, last: u64, entries: usize, payload_bytes: usize) {
+    pub(crate) fn append(&self, last: u64, entries: usize, payload_bytes: usize) {
         let mut counts = self.0.lock();
         counts.total += payload_bytes as u64 + entries as u64 * ENTRY_BYTES;
         let marked = counts.marks.back().map_or(0, |(_, total)| *total);

@@ -59,9 +59,9 @@ pub(super) struct RowsBuilder {
 }
 
 impl RowsBuilder {
-    pub(super) fn new() -> RowsBuilder {
+    pub(super) fn with_capacity(bytes: usize) -> RowsBuilder {
         RowsBuilder {
-            buffer: begin(ROWS, 0),
+            buffer: begin(ROWS, bytes),
             rows: 0,
         }
     }

@@ -43,7 +43,7 @@ impl<V: View> Encoder<V> {
     fn rows(&self, start: &Bytes) -> Result<(RowsBuilder, Bytes), SnapshotError> {
         let end = group_key_range(self.header.group).end;
         let mut cursor = self.view.scan(start..&end)?;
-        let mut rows = RowsBuilder::new();
+        let mut rows = RowsBuilder::with_capacity(CHUNK_BYTES + CHUNK_BYTES / 8);
         while let Some((key, value)) = cursor.next()? {
             rows.push(key, value);
             if rows.bytes() >= CHUNK_BYTES {

@@ -8,6 +8,9 @@ use super::on_disk::BackgroundDrop;
 use super::{ChunkSource, SnapshotData, SnapshotError, SnapshotStore, chunk};
 use crate::options::ApplyOn;
 
+/// The buffer holds one body file, so that the transfer continues while the previous file is synced.
+const BUFFERED_CHUNKS_MAX: usize = 8;
+
 /// A snapshot that is being received from the leader.
 ///
 /// A background thread builds the store's table files as chunks arrive, so little work remains
@@ -31,8 +34,7 @@ impl IncomingSnapshot {
     pub(crate) fn begin(store: Arc<dyn SnapshotStore>, apply_on: ApplyOn) -> IncomingSnapshot {
         let sink = match apply_on {
             ApplyOn::OwnThread => {
-                // Buffer one chunk in addition to the chunk that the thread is processing.
-                let (chunks, incoming) = mpsc::channel(1);
+                let (chunks, incoming) = mpsc::channel(BUFFERED_CHUNKS_MAX);
                 let store = Arc::clone(&store);
                 let prepare = move || prepare(&*store, Box::new(ChannelChunks(incoming)), apply_on);
                 let prepared = tokio::task::spawn_blocking(prepare);

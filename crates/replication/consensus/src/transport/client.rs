@@ -23,6 +23,7 @@ use tonic::{Code, Response, Status};
 use super::ballots::{Ballots, RequestKind};
 use super::higher_vote::Link;
 use super::learners::{Learners, SentHeartbeat};
+use super::snapshot_pace::SnapshotPace;
 use super::tenure::Tenure;
 use super::ticker::{TICKS_PER_HEARTBEAT, heartbeat_grace};
 use super::{RaftTransport, append, heartbeat, messages, snapshot};
@@ -314,9 +315,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let metrics = &self.transport.registry.snapshots;
         let counted = metrics.begin();
         let meter = snapshot::Meter {
-            job: &self.transport.snapshot_job,
-            appended: &self.log.appended,
-            covered_bytes: self.log.appended.total(),
+            pace: SnapshotPace::new(&self.transport.snapshot_job, &self.log.appended),
             sent_bytes: &metrics.sent_bytes,
             hold: &hold,
         };

@@ -43,6 +43,7 @@ mod registry;
 mod service;
 mod snapshot;
 mod snapshot_metrics;
+mod snapshot_pace;
 mod tenure;
 mod ticker;
 mod vetoes;

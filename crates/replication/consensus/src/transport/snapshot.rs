@@ -10,7 +10,6 @@ use openraft::impls::BoxedErrorSource;
 use squorum_peer::{CallError, Connection};
 use squorum_proto::raft as wire;
 use squorum_proto::raft::install_snapshot_request::Part;
-use squorum_shares::PacedJob;
 use squorum_types::GroupId;
 use squorum_types::measure::Counter;
 use tokio::sync::mpsc;
@@ -18,7 +17,8 @@ use tokio_stream::wrappers::ReceiverStream;
 
 use super::client::{raft_client, rpc_error};
 use super::messages;
-use crate::entry_log::{AppendedBytes, HoldGuard};
+use super::snapshot_pace::SnapshotPace;
+use crate::entry_log::HoldGuard;
 use crate::options::ApplyOn;
 use crate::raft_types::{RaftVote, TypeConfig};
 use crate::snapshot::{Chunks, SnapshotData, SnapshotError};
@@ -30,23 +30,14 @@ const INSTALL_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Applies rate limiting and accounting to each outgoing chunk.
 pub(super) struct Meter<'a> {
-    pub(super) job: &'a PacedJob,
-    pub(super) appended: &'a AppendedBytes,
-    /// The total of `appended` at the start of the transfer, plus the bytes that have been sent.
-    pub(super) covered_bytes: u64,
+    pub(super) pace: SnapshotPace<'a>,
     pub(super) sent_bytes: &'a Counter,
     pub(super) hold: &'a HoldGuard,
 }
 
 impl Meter<'_> {
     async fn pass(&mut self, bytes: u64) {
-        // If the log grew faster than the snapshot is sent, the hold would not keep the entries
-        // that follow it, and the peer would never catch up.
-        match self.appended.total() > self.covered_bytes + bytes {
-            true => self.job.hurry(bytes).await,
-            false => self.job.pace(bytes).await,
-        }
-        self.covered_bytes += bytes;
+        self.pace.pass(bytes).await;
         self.sent_bytes.add(bytes);
         self.hold.sent(bytes);
     }
