@@ -1,6 +1,8 @@
 //! `squorum backup create`.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
+use std::thread::JoinHandle;
 use std::time::Instant;
 
 use bytes::Bytes;
@@ -9,6 +11,7 @@ use indicatif::HumanBytes;
 use serde::{Deserialize, Serialize};
 use squorum_admin_api::backup::{BackupBegun, BackupEnded, BackupStep, ChunkList};
 use squorum_backup::{ChunkReference, Position};
+use squorum_client::RequestError;
 use squorum_client::connection::ConnectionArguments;
 use squorum_client::transport::percent_encode;
 use squorum_shares::PacedJob;
@@ -109,6 +112,7 @@ pub(super) fn run(arguments: &CreateArguments, s3: &S3Arguments) -> Result<Creat
         limit: (rate > 0).then(|| PacedJob::fixed(rate)),
         begun: None,
         keep_alives: Vec::new(),
+        next_page: None,
     };
     let created = write(arguments, s3, &mut source, &bar);
     let created = created.inspect_err(|_| source.abandon())?;
@@ -167,6 +171,8 @@ struct LiveSource<'a> {
     limit: Option<PacedJob>,
     begun: Option<BackupBegun>,
     keep_alives: Vec<KeepAlive>,
+    /// The path of the page that a node lists while the previous page is being copied.
+    next_page: Option<(String, JoinHandle<Result<ChunkList, RequestError>>)>,
 }
 
 impl LiveSource<'_> {
@@ -195,6 +201,28 @@ impl LiveSource<'_> {
             KeepAlive::start(self.cluster.admin.clone(), path).map_err(RepositoryError::other)
         };
         group_of_each_node.into_values().map(start).collect()
+    }
+
+    /// Returns a page of chunks, and requests the next one.
+    fn page(&mut self, group: GroupId, start: &[u8]) -> Result<ChunkList, RepositoryError> {
+        let (admin, path) = (
+            self.cluster.admin,
+            self.path("/backup/chunks", group, start)?,
+        );
+        let early = Cell::new(self.next_page.take().filter(|(it, _)| *it == path));
+        let page: ChunkList = self.cluster.retry(|| {
+            let early = early.take().and_then(|(_, thread)| thread.join().ok());
+            early.unwrap_or_else(|| admin.get(&path, TIMEOUT))
+        })?;
+        let bytes = page.chunks.iter().map(|chunk| chunk.bytes).sum();
+        std::thread::sleep(self.limit.as_ref().map_or_default(|it| it.charge(bytes)));
+        if let Some(Ok(next)) = page.next.as_ref().map(hex::decode) {
+            let (admin, path) = (admin.clone(), self.path("/backup/chunks", group, &next)?);
+            let requested = path.clone();
+            let thread = std::thread::spawn(move || admin.get(&requested, TIMEOUT));
+            self.next_page = Some((path, thread));
+        }
+        Ok(page)
     }
 
     fn complete(&self) -> Result<BackupEnded, RepositoryError> {
@@ -249,11 +277,7 @@ impl Source for LiveSource<'_> {
     }
 
     fn list(&mut self, group: GroupId, start: &Bytes) -> Result<ChunkPage, RepositoryError> {
-        let page: ChunkList = self
-            .cluster
-            .get(&self.path("/backup/chunks", group, start)?)?;
-        let bytes = page.chunks.iter().map(|chunk| chunk.bytes).sum();
-        std::thread::sleep(self.limit.as_ref().map_or_default(|it| it.charge(bytes)));
+        let page = self.page(group, start)?;
         let decode = |text: &String| {
             hex::decode(text)
                 .map(Bytes::from)
