@@ -258,6 +258,10 @@ def test_a_full_queue_accepts_dead_letters(queue):
     assert (send(dead), dead.counters()) == (FULL, (3, 0, 0))
 
 
+def move_task(dead: Queue) -> dict:
+    return dead.sqs.list_message_move_tasks(SourceArn=dead.arn)["Results"][0]
+
+
 def test_a_move_task_waits_while_its_destination_is_full(node, sqs, queue):
     source, dead = queue(), queue()
     send_dead_letters(source, dead)
@@ -269,13 +273,25 @@ def test_a_move_task_waits_while_its_destination_is_full(node, sqs, queue):
     sqs.start_message_move_task(SourceArn=dead.arn, DestinationArn=source.arn)
 
     def status() -> str:
-        return sqs.list_message_move_tasks(SourceArn=dead.arn)["Results"][0]["Status"]
+        return move_task(dead)["Status"]
 
     time.sleep(2)
     assert (status(), dead.counters(), source.counters()) == ("RUNNING", (3, 0, 0), (1, 0, 0))
     set_controls(source, max_messages=4)
     wait_for(lambda: status() == "COMPLETED")
     wait_for(lambda: sorted(Browser(node, source).by_body()) == ["a", "b", "blocker", "c"])
+
+
+def test_a_fast_move_task_counts_the_messages_that_are_on_their_way(node, sqs, queue):
+    source, dead = queue(), queue()
+    send_dead_letters(source, dead)
+    bulk.send_all(node.endpoint, dead, map(str, range(4000)), 16)
+    set_controls(source, max_messages=1500)
+    sqs.start_message_move_task(SourceArn=dead.arn, DestinationArn=source.arn)
+    wait_for(lambda: sum(source.counters()) >= 1500)
+    sqs.cancel_message_move_task(TaskHandle=move_task(dead)["TaskHandle"])
+    wait_for(lambda: move_task(dead)["Status"] == "CANCELLED")
+    assert (source.counters(), dead.counters()) == ((1500, 0, 0), (2500, 0, 0))
 
 
 def test_a_short_poll_waits_for_its_turn_at_the_rate(queue):

@@ -102,6 +102,8 @@ impl TaskState {
             return;
         };
         let progress = step.progress.unwrap_or_default();
+        let taken = partition.left.saturating_sub(progress.left);
+        self.job.charge(taken * COST_BYTES);
         (partition.left, partition.moved) = (progress.left, progress.moved);
         partition.searches = step.destinations.iter().map(|it| (it.queue, *it)).collect();
         if count > 0 || progress.left == 0 {
@@ -162,7 +164,6 @@ impl TaskState {
             false => ARRIVING_MAX.saturating_sub(self.arriving()),
         };
         let count = count.min(STEP_MESSAGES_MAX).min(self.credit / 1_000);
-        self.job.charge(count * COST_BYTES);
         self.credit -= count * 1_000;
         count as u32
     }
@@ -241,8 +242,8 @@ mod tests {
 
     use super::*;
 
-    fn new_state() -> TaskState {
-        let task = MoveTask {
+    fn task() -> MoveTask {
+        MoveTask {
             id: [0; 16],
             number: 1,
             destination: None,
@@ -252,8 +253,11 @@ mod tests {
             to_move: 0,
             moved: 0,
             started_at: Timestamp(0),
-        };
-        TaskState::new(&task, Timestamp(0), PacedJob::fixed(1 << 30))
+        }
+    }
+
+    fn new_state() -> TaskState {
+        TaskState::new(&task(), Timestamp(0), PacedJob::fixed(1 << 30))
     }
 
     /// Lets each partition report that it has moved one message.
@@ -269,6 +273,34 @@ mod tests {
                 ..MoveStep::default()
             };
             state.record(index, 0, Some(&step));
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_fast_task_waits_for_arriving_messages_but_not_for_stuck_ones() {
+        let mut state = new_state();
+        set_left(&mut state, &[1_000_000]);
+        let mut counts = Vec::new();
+        for (in_transfer, ms) in [(0, 100), (4_000, 100), (5_000, 100), (5_000, 900)] {
+            state.record_in_transfer(in_transfer);
+            tokio::time::advance(Duration::from_millis(ms)).await;
+            counts.push((state.count(&task()), state.is_behind()));
+        }
+        assert_eq!(
+            counts,
+            [(1024, false), (96, true), (0, true), (1024, false)]
+        );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_task_has_its_requested_rate_or_else_that_of_the_pacer() {
+        for (requested, expected) in [(None, 50), (Some(30), 3)] {
+            let mut task = task();
+            task.messages_per_second_max = requested;
+            let mut state = TaskState::new(&task, Timestamp(0), PacedJob::fixed(RATE_MIN));
+            set_left(&mut state, &[1_000_000]);
+            tokio::time::advance(Duration::from_millis(100)).await;
+            assert_eq!(state.count(&task), expected);
         }
     }
 
