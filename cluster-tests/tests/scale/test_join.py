@@ -17,7 +17,7 @@ pytestmark = [pytest.mark.long("measures time"), pytest.mark.timeout(1800)]
 NODES = 5
 MESSAGES_PER_SHARD = 2_000
 MESSAGE_BYTES = 16 << 10
-# The default of `snapshot-mib-per-second`.
+# Beside these light clients, snapshots must reach twice the lowest rate of background work.
 COPY_BYTES_PER_SECOND = 16 << 20
 SEND_PERIOD_SECONDS = 0.05
 # The end of the backlog is flushed and compacted at the next checkpoint, up to a minute later.
