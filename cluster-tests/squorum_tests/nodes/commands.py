@@ -1,6 +1,8 @@
 """Runs `squorum` commands as a user whose AWS configuration is controlled by the test."""
 
+import functools
 import os
+import re
 import subprocess
 from pathlib import Path
 from typing import IO
@@ -29,3 +31,23 @@ def run_as_user(
         text=True,
         timeout=TIMEOUT_SECONDS,
     )
+
+
+def run(*words: str, **options) -> subprocess.CompletedProcess[str]:
+    command = [binary("squorum", "SQUORUM_BINARY"), *words]
+    streams = {"stdin": subprocess.DEVNULL, "capture_output": True, "text": True}
+    return subprocess.run(command, timeout=TIMEOUT_SECONDS, check=False, **streams, **options)
+
+
+@functools.cache
+def commands(parent: str = "") -> dict[str, set[str]]:
+    """Returns the flags of `parent` and of each command below it, if it can be run."""
+    text = run(*parent.split(), "-h").stdout
+    found = {}
+    if "<COMMAND>\n" not in re.search(r"Usage: .*\n", text)[0]:
+        found[parent] = set(re.findall(r"^ +(?:-\w, )?(--[\w-]+)", text, re.MULTILINE))
+    listing = re.search(r"^Commands:\n(.*?)\n\n", text, re.MULTILINE | re.DOTALL)
+    for name in re.findall(r"^  (\S+)", listing[1] if listing else "", re.MULTILINE):
+        if name != "help":
+            found |= commands(f"{parent} {name}".strip())
+    return found

@@ -1,16 +1,12 @@
 """The rules that hold for every command. The commands are read from `squorum --help`."""
 
-import functools
 import json
-import re
-import subprocess
 from pathlib import Path
 
 import pytest
 
 from squorum_tests.machines.http_server import QuietHandler, serving
-from squorum_tests.nodes.commands import environment_of_user
-from squorum_tests.nodes.node import binary
+from squorum_tests.nodes.commands import commands, environment_of_user, run
 
 CONNECTION_FLAGS = {"--admin", "--endpoint-url", "--ca", "--data-dir", "--profile"}
 BACKUP = Path(__file__).parents[2] / "backups/format-1/repository"
@@ -124,26 +120,6 @@ HARMLESS = {
     "user new-key": "ana",
 }
 CLIENTS = ASKING | HARMLESS
-
-
-def run(*words: str, **options) -> subprocess.CompletedProcess[str]:
-    command = [binary("squorum", "SQUORUM_BINARY"), *words]
-    streams = {"stdin": subprocess.DEVNULL, "capture_output": True, "text": True}
-    return subprocess.run(command, timeout=120, check=False, **streams, **options)
-
-
-@functools.cache
-def commands(parent: str = "") -> dict[str, set[str]]:
-    """Returns the flags of `parent` and of each command below it, if it can be run."""
-    text = run(*parent.split(), "-h").stdout
-    found = {}
-    if "<COMMAND>\n" not in re.search(r"Usage: .*\n", text)[0]:
-        found[parent] = set(re.findall(r"^ +(?:-\w, )?(--[\w-]+)", text, re.MULTILINE))
-    listing = re.search(r"^Commands:\n(.*?)\n\n", text, re.MULTILINE | re.DOTALL)
-    for name in re.findall(r"^  (\S+)", listing[1] if listing else "", re.MULTILINE):
-        if name != "help":
-            found |= commands(f"{parent} {name}".strip())
-    return found
 
 
 class AlwaysSucceeds(QuietHandler):

@@ -13,7 +13,7 @@ from comparison import machine
 from features import figures
 from features.figures import Figure
 from features.jobs import GROUPS, Group
-from features.survey import samples
+from features.survey import commands, routes, samples
 from features.survey.samples import Sample
 
 
@@ -34,14 +34,22 @@ class Results:
                 print(f"{label}: {result.name}: {value}", file=sys.stderr)
             case Sample():
                 self.samples.append(result)
+                ratios = f"{result.cpu_ratio:.1f} of CPU time, {result.elapsed_ratio:.1f} of time"
+                print(
+                    f"{label}: {result.name}: {result.cpu_us:,.0f} µs, ratios {ratios}",
+                    file=sys.stderr,
+                )
             case _:
                 self.failures.append(f"{label}: {type(result).__name__}: {result}")
                 print(self.failures[-1], file=sys.stderr)
 
     def render(self) -> str:
+        elsewhere = routes.ELSEWHERE | commands.ELSEWHERE
+        omitted = (f"- `{name}` is covered by {job}." for name, job in elsewhere.items())
         sections = {
             "Features": figures.render(self.figures),
             "Survey": samples.render(self.samples),
+            "Not in the survey": "\n".join(omitted) if self.samples else "",
             "Failures": "\n".join(f"- {failure}" for failure in self.failures),
         }
         return "\n\n".join(f"### {title}\n\n{text}" for title, text in sections.items() if text)

@@ -10,7 +10,7 @@ from botocore.serialize import create_serializer  # type: ignore[import-untyped]
 
 from squorum_tests.nodes.node import Node
 from squorum_tests.sqs import client
-from squorum_tests.sqs.access_keys import ROOT
+from squorum_tests.sqs.access_keys import ROOT, AccessKey
 from squorum_tests.sqs.client import ACCOUNT, REGION
 from squorum_tests.sqs.signatures import Request, Signer
 
@@ -21,11 +21,13 @@ BATCH = 10
 class Api:
     """One service at one node."""
 
-    def __init__(self, service: str, node: Node, region: str = REGION) -> None:
-        self.boto3: Any = client.unchecked(service, node.endpoint, ROOT, region)
+    def __init__(
+        self, service: str, node: Node, region: str = REGION, key: AccessKey = ROOT
+    ) -> None:
+        self.boto3: Any = client.unchecked(service, node.endpoint, key, region)
         self._model = self.boto3.meta.service_model
         self._serializer = create_serializer(self._model.protocol, include_validation=False)
-        self._signer = Signer(ROOT, service, region)
+        self._signer = Signer(key, service, region)
         self._host = f"{node.place.host}:{node.port}"
 
     def parameters(self, action: str) -> set[str]:

@@ -13,7 +13,7 @@ from typing import Any
 from features.api import BATCH, BODY_BYTES, arn, body, url
 from features.messages import Subscriber
 from features.survey.case import Call, Case, each, returned
-from features.survey.scene import TASKS
+from features.survey.scene import FULL_ACCESS, TASKS
 from features.testbed import wait
 from squorum_tests.programs.oidc_issuer import Issuer
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS
@@ -113,6 +113,7 @@ SQS = Service(
 )
 
 HUB = {"TopicArn": arn("sns", "hub")}
+FILTERED = {"TopicArn": arn("sns", "filtered")}
 PLAIN = {"TopicArn": arn("sns", "plain")}
 KIND = {"MessageAttributes": {"kind": {"DataType": "String", "StringValue": "crowd-0"}}}
 HTTP = {"Protocol": "http", "Endpoint": lambda call: f"{Subscriber.url}/{call.number}"}
@@ -129,7 +130,7 @@ SNS = Service(
     },
     [
         Case("Publish", PLAIN),
-        Case("Publish", HUB | KIND, "one of many filters matches"),
+        Case("Publish", FILTERED | KIND, "one of many filters matches"),
         Case("PublishBatch", PLAIN | {"PublishBatchRequestEntries": batch("Message")}),
         *each("ListTopics ListSubscriptions", expect="crowd-"),
         Case("ListSubscriptionsByTopic", HUB, expect="crowd-"),
@@ -144,17 +145,21 @@ SNS = Service(
         Case("SetSubscriptionAttributes", NEW_FILTER, "many subscriptions"),
         Case("Unsubscribe", variant="many subscriptions"),
         Case(
-            "Subscribe", HTTP, "HTTP", has_background=True, reason="signs a confirmation with RSA"
+            "Subscribe",
+            HTTP,
+            "HTTP",
+            has_background=True,
+            reason="creates a delivery queue, and signs and posts a confirmation",
         ),
         Case("ConfirmSubscription", {"Token": confirmation_token}),
-        Case("DeleteTopic", has_background=True),
-        # Squorum has no SMS or mobile push, so these return a constant.
+        Case("DeleteTopic", variant="one HTTP subscription", has_background=True),
+        # Squorum has no SMS or mobile push, so these return a constant or an error.
         *each("CheckIfPhoneNumberIsOptedOut GetSMSAttributes ListOriginationNumbers"),
         *each("ListPhoneNumbersOptedOut ListPlatformApplications ListSMSSandboxPhoneNumbers"),
         Case("CreatePlatformApplication", status=400),
-        *each("CreatePlatformEndpoint GetEndpointAttributes SetEndpointAttributes", status=404),
-        *each("GetPlatformApplicationAttributes SetPlatformApplicationAttributes", status=404),
-        Case("ListEndpointsByPlatformApplication", status=404),
+        *each("CreatePlatformEndpoint GetEndpointAttributes SetEndpointAttributes", status=400),
+        *each("GetPlatformApplicationAttributes SetPlatformApplicationAttributes", status=400),
+        Case("ListEndpointsByPlatformApplication", status=400),
     ],
 )
 
@@ -165,15 +170,15 @@ IAM = Service(
         **{"PolicyDocument": policy, "PolicyInputList": [policy], "Status": "Inactive"},
         **{"Tags": tag_list, "TagKeys": tag_keys, "Description": "$name"},
         "AssumeRolePolicyDocument": trust(arn("iam", "root")),
-        "PermissionsBoundary": arn("iam", "policy/crowd-0"),
+        "PermissionsBoundary": arn("iam", "policy/$name"),
         "AccessKeyId": returned("CreateAccessKey", "AccessKeyId"),
         "ActionNames": ["sqs:SendMessage"],
         "ResourceArns": lambda call: [arn("sqs", f"queue-{n}-a") for n in call.widths],
     },
     [
         *each("ListUsers ListRoles ListPolicies", expect="crowd-"),
-        Case("ListEntitiesForPolicy", {"PolicyArn": arn("iam", "policy/crowd-0")}, "many users"),
-        *each("CreateUser CreateRole CreatePolicy CreatePolicyVersion CreateAccessKey"),
+        Case("ListEntitiesForPolicy", {"PolicyArn": FULL_ACCESS}, "many users"),
+        *each("CreatePolicy CreateUser CreateRole CreatePolicyVersion CreateAccessKey"),
         *each("PutUserPolicy PutRolePolicy AttachUserPolicy AttachRolePolicy"),
         *each("GetUser GetRole GetPolicy GetPolicyVersion GetUserPolicy GetRolePolicy"),
         *each("GetAccessKeyLastUsed ListAccessKeys ListEntitiesForPolicy ListPolicyVersions"),
@@ -194,7 +199,7 @@ IAM = Service(
         *each("DeleteUserPermissionsBoundary DeleteRolePermissionsBoundary"),
         *each("PutUserPermissionsBoundary PutRolePermissionsBoundary"),
         *each("DeleteUserPolicy DeleteRolePolicy DetachUserPolicy DetachRolePolicy"),
-        *each("DeleteAccessKey DeletePolicyVersion DeletePolicy DeleteUser DeleteRole"),
+        *each("DeleteAccessKey DeletePolicyVersion DeleteUser DeleteRole DeletePolicy"),
     ],
 )
 
@@ -240,7 +245,8 @@ SCHEDULER = Service(
         "Target": {"Arn": arn("sqs", "inbox"), "RoleArn": ROLE, "Input": message},
     },
     [
-        *each("ListSchedules ListScheduleGroups", expect="crowd-"),
+        Case("ListSchedules", expect="crowd-"),
+        Case("ListScheduleGroups", expect="empty-"),
         Case("ListSchedules", {"GroupName": "default"}, "of one group", expect="crowd-"),
         Case("ListSchedules", {"NamePrefix": "crowd-99"}, "by prefix", expect="crowd-99"),
         *each("CreateSchedule GetSchedule"),

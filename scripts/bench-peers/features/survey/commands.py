@@ -7,22 +7,23 @@ from typing import Any
 from features.api import arn
 from features.survey.actions import message
 from features.survey.case import Call, Case, crowd, returned
-from features.survey.routes import backlog
+from features.survey.routes import backlog, definitions
 from features.survey.scene import Scene
 
 RUNS = 3
 # The value names the job that covers the command, or says why none does.
 ELSEWHERE = {
-    "backup restore": "restore",
+    "backup restore": "the job `restore`",
     "bench": "every job whose baseline it measures",
-    "chaos": "nothing, because it runs for a given time",
-    "cluster move": "replace, which copies replicas in the same way",
-    "function run": "nothing, because it runs until it is stopped",
-    "node add": "replace, which copies replicas in the same way",
-    "node drain": "replace, which copies replicas in the same way",
-    "node remove": "replace, which removes a member in the same way",
-    "node replace": "replace",
-    "scrub": "scrub",
+    "chaos": "no job, because it runs for a given time",
+    "cluster move": "the job `replace`, which copies replicas in the same way",
+    "function run": "no job, because it runs until it is stopped",
+    "keys new": "no job, because it only writes a file",
+    "node add": "the job `replace`, which copies replicas in the same way",
+    "node drain": "the job `replace`, which copies replicas in the same way",
+    "node remove": "the job `replace`, which removes a member in the same way",
+    "node replace": "the job `replace`",
+    "scrub": "the job `scrub`",
 }
 
 
@@ -30,11 +31,6 @@ def run(command: str, *words: str | Callable[[Call], str], **options: Any) -> Ca
     """Strings are split into words, but the result of a function is a single word."""
     split = [part for word in words for part in ([word] if callable(word) else word.split())]
     return replace(Case(command, {"words": split}, calls=RUNS), **options)
-
-
-def definitions(scene: Scene) -> int:
-    """Counts the queues, topics, subscriptions, mappings, groups and schedules of the crowd."""
-    return 15 * scene.count
 
 
 def exported(call: Call) -> str:
@@ -71,15 +67,15 @@ CASES = [
     run("node prepare-stop", "--check"),
     run("top", "--once"),
     run("keys rotate", "session"),
-    run("secure", "--check --data-dir", data_dir, items=crowd),
-    run("export", "-o json", calls=1, expect="crowd-0", items=definitions),
+    run("secure", "--check --data-dir", data_dir, calls=1, items=definitions),
+    run("export", "-o json --no-schedules", calls=1, expect="crowd-0", items=definitions),
     run("apply", exported, "--check", variant="no changes", calls=1, items=definitions),
     run(
         "migrate",
         *("--from", endpoint, "--to", endpoint, "--to-region eu-west-1 --dry-run"),
         variant="dry run",
         calls=1,
-        items=lambda scene: 4 * scene.count,
+        items=definitions,
     ),
     run("backup create", "backup --new-target", calls=1, items=backlog),
     run("queue list", expect="backlog"),
@@ -105,7 +101,7 @@ CASES = [
     run("topic publish", "plain", message),
     run("topic create", OWN),
     run("topic subscribe", OWN, OWN, "--grant -o json"),
-    run("topic unsubscribe", returned("topic subscribe", "subscription_arn"), "--yes"),
+    run("topic unsubscribe", returned("topic subscribe", "SubscriptionArn"), "--yes"),
     run("topic delete", OWN, "--yes"),
     run("schedule list", expect="crowd-0"),
     run("schedule create", OWN, "--rate 24h --queue inbox --role", arn("iam", "role/scheduler")),
@@ -118,7 +114,10 @@ CASES = [
     run("policy explain", "--action SendMessage --queue inbox --user", OWN),
     run("user remove", OWN, "--yes"),
     run("function list", expect="crowd"),
-    *(run(f"function {name}", "crowd", calls=1, items=crowd) for name in ("resume", "pause")),
+    *(
+        run(f"function {name}", "few", calls=1, items=lambda scene: scene.width)
+        for name in ("resume", "pause")
+    ),
     run("queue delete", OWN, "--yes"),
     run("queue purge", "backlog --yes", calls=1),
 ]

@@ -15,8 +15,8 @@ from features.survey.scene import CALLS, Scene
 from features.testbed import Cost
 from features.wire import JobFailed
 
-CONNECTIONS = 8
-# The calls are timed in this many slices. The median ignores a pause for a node's periodic work.
+# The calls are timed in this many slices, and those of a slice are concurrent.
+# The median ignores a pause for a node's periodic work.
 SLICES = 3
 FAILED_ENTRY = re.compile(rb'"Failed": ?\[\s*{|<Failed>\s*<member>')
 
@@ -37,7 +37,6 @@ def timed(scene: Scene, calls: Sequence[Callable[[], list[bytes]]], has_backgrou
         responses.extend(response for call in calls for response in call())
 
     if has_background:
-        bed.settle()
         return Timed(bed.cost_with_background(partial(make, *calls)) / len(responses), responses)
     costs = [bed.cost(partial(make, call)) for call in calls]
     seconds, cpu_s = median(cost.seconds for cost in costs), median(cost.cpu_s for cost in costs)
@@ -47,8 +46,13 @@ def timed(scene: Scene, calls: Sequence[Callable[[], list[bytes]]], has_backgrou
 def send(scene: Scene, ports: Sequence[int], requests: Sequence[bytes], case: Case) -> Timed:
     size = max(1, len(requests) // SLICES)
     slices = [requests[first : first + size] for first in range(0, len(requests), size)]
-    calls = [partial(wire.call_all, ports, part, CONNECTIONS, case.status) for part in slices]
+    calls = [partial(wire.call_all, ports, part, size, case.status) for part in slices]
     return timed(scene, calls, case.has_background)
+
+
+def typical(scene: Scene, requests: Sequence[bytes]) -> Cost:
+    runs = [send(scene, scene.bed.ports, requests, Case("")).cost for _ in range(7)]
+    return sorted(runs, key=lambda cost: cost.cpu_s)[len(runs) // 2]
 
 
 @cache
@@ -56,15 +60,14 @@ def single_send(scene: Scene, calls: int) -> Cost:
     """Makes as many calls as the case, because concurrent calls share log entries and syncs."""
     bed = scene.bed
     request = bed.sqs.request("SendMessage", QueueUrl=url("baseline"), MessageBody=body())
-    runs = [send(scene, bed.ports, [request] * calls, Case("")).cost for _ in range(9)]
-    return sorted(runs, key=lambda cost: cost.cpu_s)[len(runs) // 2]
+    return typical(scene, [request] * calls)
 
 
 @cache
 def batched_message(scene: Scene) -> Cost:
     bed, entries = scene.bed, [{"Id": str(n), "MessageBody": body()} for n in range(BATCH)]
     request = bed.sqs.request("SendMessageBatch", QueueUrl=url("baseline"), Entries=entries)
-    return send(scene, bed.ports, [request] * 4 * CALLS, Case("")).cost / BATCH
+    return typical(scene, [request] * CALLS) / BATCH
 
 
 @cache

@@ -26,11 +26,11 @@ FEW = 3
 
 # These routes need a lost node or an empty cluster. The value says what covers them.
 ELSEWHERE = {
-    "POST /nodes": "replace",
-    "POST /recovery": "nothing, because it needs a shard that has lost its majority",
-    "POST /restore": "restore",
-    "POST /restore/chunk": "restore",
-    "POST /scrub": "scrub",
+    "POST /nodes": "the job `replace`",
+    "POST /recovery": "no job, because it needs a shard that has lost its majority",
+    "POST /restore": "the job `restore`",
+    "POST /restore/chunk": "the job `restore`",
+    "POST /scrub": "the job `scrub`",
 }
 
 
@@ -41,7 +41,7 @@ def positions(scene: Scene, queue: str, state: str) -> list[str]:
     query = {"state": state, "limit": "1000"}
     while len(found) < SELECTIONS * 10 * scene.width:
         page = call_admin(ROOT, scene.bed.nodes[0], path, **query).json
-        found += [entry["position"] for entry in page["messages"]]
+        found += [entry["Position"] for entry in page["messages"]]
         query["token"] = page.get("next_token") or "end"
     return found
 
@@ -72,6 +72,11 @@ def backlog(scene: Scene) -> int:
     return 100 * scene.count
 
 
+def definitions(scene: Scene) -> int:
+    """Counts the queues, topics, subscriptions and mappings of the crowd."""
+    return 5 * scene.count
+
+
 SNAPSHOT = {
     "snapshot": returned("POST /backup", "snapshot"),
     "node": returned("POST /backup", "node"),
@@ -83,12 +88,12 @@ CASES = [
     *map(get, ["/health/live", "/health/ready", "/session", "/status", "/metrics", "/problems"]),
     *map(get, ["/history", "/keys", "/rebalance", "/recovery", "/restore", "/scrub"]),
     *map(get, [QUEUE, f"{QUEUE}/history", f"{QUEUE}/clients", f"{QUEUE}/links"]),
-    Case("GET /access", calls=FEW, items=crowd),
+    Case("GET /access", calls=1, items=definitions),
     get("/status/queue", name="backlog"),
     get("/queues", expect="backlog"),
     get("/queues", "search", search="backlog", expect="backlog"),
     get(f"{QUEUE}/links", "many sources", name="dead", expect="crowd-"),
-    get(f"{QUEUE}/messages", expect="position", limit=lambda call: 10 * call.scene.width),
+    get(f"{QUEUE}/messages", expect="Position", limit=lambda call: 10 * call.scene.width),
     get(f"{QUEUE}/groups", name="groups.fifo", expect="g1"),
     Case(f"GET {QUEUE}/causes", {"name": "dead"}, calls=FEW, items=lambda s: s.bed.count("dead")),
     on_messages("delete", "backlog", "visible"),
@@ -98,22 +103,27 @@ CASES = [
     get(TOPIC, name="plain", expect="inbox"),
     get(TOPIC, "many subscriptions", name="hub", expect="crowd-"),
     get(f"{TOPIC}/history", name="plain"),
-    Case(f"POST {TOPIC}/match", {"name": "hub", "json": {"message": message}}, calls=24),
+    Case(f"POST {TOPIC}/match", {"name": "filtered", "json": {"message": message}}, calls=24),
     get("/functions", expect="crowd"),
     get("/functions/{name}/history", name="crowd"),
-    get("/schedules", expect="crowd-"),
+    # The response has the total number of schedules.
+    Case("GET /schedules", calls=FEW, expect="crowd-", items=lambda scene: 10 * scene.count),
     get(SCHEDULE, name="crowd-0"),
     get(f"{SCHEDULE}/check", name="crowd-0", role=ROLE, target=arn("sqs", "inbox")),
     Case(f"POST {SCHEDULE}/run", {"name": "crowd-$number", "json": {}}),
     get("/policy/explain", user="crowd-0", action="sqs:SendMessage", queue="backlog"),
     post("/session/permissions", checks=lambda call: CHECKS * call.scene.width),
-    post("/access", step="grant"),
+    replace(post("/access", step="grant"), calls=1, items=definitions),
     post("/cluster", replication_factor=3),
     post("/upgrade", step="finish"),
     post("/rebalance", step="resume"),
     post("/nodes/prepare-stop", action="check"),
-    post("/keys", keys=["session"]),
-    replace(post("/backup", "begin", step="begin", max_pause_ms=3000), calls=1),
+    replace(post("/keys", keys=["session"]), reason="commits twice, and waits for every node"),
+    replace(
+        post("/backup", "begin", step="begin", max_pause_ms=3000),
+        calls=1,
+        reason="pauses and captures each of the nine Raft groups",
+    ),
     Case("GET /backup/chunks", SNAPSHOT, calls=FEW, items=crowd),
     Case("GET /backup/chunk", SNAPSHOT, calls=FEW),
     replace(post("/backup", "end", step="end", snapshot=SNAPSHOT["snapshot"]), calls=1),

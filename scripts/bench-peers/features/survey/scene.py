@@ -7,22 +7,26 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
+from features import wire
 from features.api import BATCH, Api, arn, body, redrive_policy, url
 from features.messages import RAW, subscriber
 from features.testbed import Testbed, started
 from squorum_tests.nodes.node import Node
 from squorum_tests.programs.oidc_issuer import Issuer
+from squorum_tests.sqs.access_keys import AccessKey
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.policies import allow, document
 from squorum_tests.sqs.schedule import FUTURE, ROLE, definition, trusting_scheduler
 from squorum_tests.sqs.web_identity import trusting
 
 SERVICES = ("sqs", "sns", "iam", "sts", "lambda", "scheduler")
+FUNCTIONS = ("crowd", "few", "worker")
 SMALL, LARGE = 10, 1000
 # The number of dead-letter queues from which move tasks can start.
 TASKS = 3
 # The usual number of calls of a case.
 CALLS = 72
+FULL_ACCESS = "arn:aws:iam::aws:policy/AmazonSQSFullAccess"
 FROM_TOPICS = document(allow("sqs:SendMessage", Principal={"Service": "sns.amazonaws.com"}))
 
 
@@ -66,41 +70,58 @@ class Scene:
         bed.call_all([bed.sqs.request("ReceiveMessage", QueueUrl=url("held"), **options)] * 200)
 
     def add_identities(self) -> None:
-        policy, first = document(allow("sqs:*")), arn("iam", "policy/crowd-0")
+        policy = document(allow("sqs:*"))
         everyone = {"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"AWS": ACCOUNT}}
         trust = document(everyone, trusting(self.issuer.name))
         self.add("iam", "CreatePolicy", 1, lambda n: {"PolicyName": n, "PolicyDocument": policy})
         self.add("iam", "CreateUser", 1, lambda n: {"UserName": n})
         self.add("iam", "CreateAccessKey", 1, lambda n: {"UserName": n})
-        self.add("iam", "AttachUserPolicy", 1, lambda n: {"UserName": n, "PolicyArn": first})
+        self.add("iam", "AttachUserPolicy", 1, lambda n: {"UserName": n, "PolicyArn": FULL_ACCESS})
         role = {"AssumeRolePolicyDocument": trust}
         self.add("iam", "CreateRole", 0.8, lambda n: {"RoleName": n, **role})
         self.call(
             "iam", "CreateRole", RoleName="scheduler", AssumeRolePolicyDocument=trusting_scheduler()
         )
-        self.call("iam", "AttachRolePolicy", RoleName="scheduler", PolicyArn=first)
+        self.call(
+            "iam",
+            "PutUserPolicy",
+            UserName="crowd-0",
+            PolicyName="assume",
+            PolicyDocument=document(allow("sts:*")),
+        )
+        key = self.apis["iam"].boto3.create_access_key(UserName="crowd-0")["AccessKey"]
+        # A root key cannot assume a role.
+        user = AccessKey(key["AccessKeyId"], key["SecretAccessKey"])
+        self.apis["sts"] = Api("sts", self.bed.nodes[0], key=user)
+        self.call("iam", "AttachRolePolicy", RoleName="scheduler", PolicyArn=FULL_ACCESS)
 
     def add_resources(self) -> None:
         bed, crowd = self.bed, [f"crowd-{n}" for n in range(self.count)]
         bed.create_queues(*crowd, RedrivePolicy=redrive_policy("dead"), Policy=FROM_TOPICS)
         self.add("sns", "CreateTopic", 1, lambda n: {"Name": n})
         bed.call_all(bed.subscription(name, name) for name in crowd)
-        bed.create_topic("plain")
-        bed.create_topic("hub")
+        for topic in ("plain", "filtered", "hub"):
+            bed.create_topic(topic)
         bed.call_all([bed.subscription("plain", "inbox", **RAW)])
         bed.call_all(
-            bed.subscription("hub", name, FilterPolicy=json.dumps({"kind": [name]}), **RAW)
-            for name in crowd[: self.count * 9 // 10]
+            bed.subscription("filtered", name, FilterPolicy=json.dumps({"kind": [name]}), **RAW)
+            for name in crowd[: 10 * self.width]
         )
-        mapping = {"FunctionName": "crowd", "Enabled": False}
-        self.add(
-            "lambda",
-            "CreateEventSourceMapping",
-            1,
-            lambda n: {"EventSourceArn": arn("sqs", n), **mapping},
+        # Concurrent changes to one topic conflict.
+        hub = (bed.subscription("hub", name) for name in crowd[: self.count * 9 // 10])
+        wire.call_all(bed.ports, hub, connections=1)
+        bed.call_all(
+            self.apis["lambda"].request(
+                "CreateEventSourceMapping",
+                FunctionName=function,
+                EventSourceArn=arn("sqs", queue),
+                Enabled=False,
+            )
+            for function, queues in (("crowd", crowd), ("few", crowd[: self.width]))
+            for queue in queues
         )
         schedule = definition(arn("sqs", "inbox"), FUTURE, Input=body(100), RoleArn=ROLE)
-        self.add("scheduler", "CreateScheduleGroup", 0.4, lambda n: {"Name": n})
+        self.add("scheduler", "CreateScheduleGroup", 0.4, lambda n: {"Name": f"empty-{n}"})
         self.add("scheduler", "CreateSchedule", 10, lambda n: {"Name": n, **schedule})
 
 
@@ -114,7 +135,7 @@ def prepared(size_percent: int, is_large: bool) -> Iterator[Scene]:
 
         def prepare(node: Node) -> None:
             node.found_closed()
-            functions = f"--function=crowd={address}/crowd,worker={address}/worker"
+            functions = "--function=" + ",".join(f"{name}={address}/{name}" for name in FUNCTIONS)
             node.arguments += (functions, f"--push-allow={address}", f"--oidc-issuers={issuer.url}")
 
         with started(size_percent, prepare) as bed:
