@@ -69,7 +69,6 @@ def test_no_expression_runs_early(group, queue):
     assert min(int(it["Attributes"]["SentTimestamp"]) for it in messages) >= due * 1000
 
 
-@pytest.mark.core
 def test_schedules_that_are_due_together_each_run_once(group, queue):
     """There are enough of them for the runner to issue several receives at a time."""
     names = sorted(str(number) for number in range(100))
@@ -86,6 +85,7 @@ def test_schedules_that_are_due_together_each_run_once(group, queue):
     assert_no_run(group, jobs)
 
 
+@pytest.mark.core
 def test_the_body_is_the_input(group, queue):
     jobs, inputs = queue(), ['grüße ✓ <&> "quoted"\nsecond line', "x" * 256_000]
     for number, text in enumerate(inputs):
