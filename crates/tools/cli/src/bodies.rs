@@ -147,9 +147,19 @@ impl Lines<'_> {
                     ));
                 }
             };
-            let is_utf8 = str::from_utf8(&bytes[..end]).is_ok();
-            // Taking the text out of its wrapper avoids the cost of zeroing it.
-            for text in std::mem::take(&mut *secret_file::decode(&bytes[..end])).lines() {
+            let (block, utf8) = (&bytes[..end], str::from_utf8(&bytes[..end]));
+            // Decoding is slow, and changes nothing in a block without these bytes.
+            let needs_decoding =
+                utf8.is_err() || b"\r\0\x1a\xef".iter().any(|it| block.contains(it));
+            let (decoded, is_utf8) = (
+                needs_decoding.then(|| secret_file::decode(block)),
+                utf8.is_ok(),
+            );
+            for text in decoded
+                .as_ref()
+                .map_or(utf8.unwrap_or_default(), |it| it)
+                .lines()
+            {
                 number += 1;
                 if !text.trim().is_empty() {
                     let invalid =
@@ -177,10 +187,10 @@ impl Lines<'_> {
     fn check(&self, line: &str, is_utf8: bool) -> Result<Option<String>, String> {
         let is_forbidden =
             |it: &char| matches!(it, '\0'..='\x08' | '\x0b'..='\x1f' | '\u{fffe}' | '\u{ffff}');
-        // These searches are much faster than a test of each character.
-        let is_plain = printable::line(line).len() == line.len()
-            && !line.contains('\u{fffe}')
-            && !line.contains('\u{ffff}');
+        // These searches are much faster than a test of each character. U+FFFE and U+FFFF start
+        // with the byte 0xEF.
+        let is_plain =
+            printable::line(line).len() == line.len() && !line.as_bytes().contains(&0xef);
         if !is_utf8 && line.contains(char::REPLACEMENT_CHARACTER) {
             return Err("is not valid UTF-8; save the file as UTF-8".to_owned());
         } else if line.len() > MESSAGE_BYTES_MAX {

@@ -89,7 +89,8 @@ impl<F: AsyncFn(&Client, Vec<(&Line, Option<String>)>) -> Result<Value, CallErro
         })?;
         if skipped != start[CHECKSUM] {
             return Err(RequestError::other(
-                "the token of --resume belongs to another file or destination, or the lines that were sent have changed or moved",
+                "the token of --resume belongs to another file or destination, or the lines that \
+                 were sent have changed or moved",
             ));
         }
         signals::on_stop(drop).map_err(RequestError::other)?;

@@ -4,7 +4,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use squorum_admin_api::topic_match::TopicMatches;
 use squorum_admin_api::topics::SubscriptionProblem::Unconfirmed;
-use squorum_client::aws::{Client, Element, Service};
+use squorum_client::aws::{CallError, Client, Element, Service};
 use squorum_client::output::{Output, complain, count, render};
 use squorum_client::transport::TIMEOUT;
 use squorum_client::{RequestError, table};
@@ -56,31 +56,8 @@ pub(super) fn run(
             ));
         }
         Bodies::Lines(lines) => {
-            let request = async |client: &Client, batch: Vec<(&Line, Option<String>)>| {
-                let mut form = vec![("TopicArn".to_owned(), topic.arn())];
-                for (number, (line, id)) in (1..).zip(batch) {
-                    let fields = fields(arguments, &line.body, line.group.clone(), id.as_deref());
-                    let fields = fields.chain([("Id".to_owned(), line.number.to_string())]);
-                    form.extend(fields.map(|(name, it)| {
-                        (
-                            format!("PublishBatchRequestEntries.member.{number}.{name}"),
-                            it,
-                        )
-                    }));
-                }
-                let result = client.query(Service::Sns, "PublishBatch", &form).await?;
-                let field = |it: &Element| (it.name.clone(), it.text.clone());
-                let list = |name| {
-                    Value::from_iter(
-                        result
-                            .items(name)
-                            .iter()
-                            .map(|it| Value::from_iter(it.children.iter().map(field))),
-                    )
-                };
-                Ok(Value::from_iter(
-                    ["Successful", "Failed"].map(|name| (name, list(name))),
-                ))
+            let request = async |client: &Client, batch: Vec<(&Line, _)>| {
+                publish_batch(client, &topic, batch, arguments).await
             };
             return Destination {
                 connection,
@@ -130,6 +107,39 @@ fn publish(
         connection.sns(topic, "Publish", &Vec::from_iter(form))
     })?;
     Ok(result.text_of("MessageId").to_owned())
+}
+
+/// Returns the response in the format of `SendMessageBatch`.
+async fn publish_batch(
+    client: &Client,
+    topic: &Resource,
+    batch: Vec<(&Line, Option<String>)>,
+    arguments: &PublishArguments,
+) -> Result<Value, CallError> {
+    let mut form = vec![("TopicArn".to_owned(), topic.arn())];
+    for (number, (line, id)) in (1..).zip(batch) {
+        let fields = fields(arguments, &line.body, line.group.clone(), id.as_deref());
+        let fields = fields.chain([("Id".to_owned(), line.number.to_string())]);
+        form.extend(fields.map(|(name, it)| {
+            (
+                format!("PublishBatchRequestEntries.member.{number}.{name}"),
+                it,
+            )
+        }));
+    }
+    let result = client.query(Service::Sns, "PublishBatch", &form).await?;
+    let field = |it: &Element| (it.name.clone(), it.text.clone());
+    let list = |name| {
+        Value::from_iter(
+            result
+                .items(name)
+                .iter()
+                .map(|it| Value::from_iter(it.children.iter().map(field))),
+        )
+    };
+    Ok(Value::from_iter(
+        ["Successful", "Failed"].map(|name| (name, list(name))),
+    ))
 }
 
 /// Returns the request parameters that describe one message.
