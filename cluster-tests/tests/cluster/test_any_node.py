@@ -208,7 +208,7 @@ def test_concurrent_changes_each_get_their_own_outcome(three):
     """The changes share log entries, and half of the creations conflict with an existing queue."""
 
     def change(number: int) -> None:
-        name, place = f"shared{number}", three.places[number % 3]
+        name, place = f"outcome{number}", three.places[number % 3]
         with RawConnection(place.port, host=place.host) as connection:
             url = connection.call("CreateQueue", {"QueueName": name}).json["QueueUrl"]
             assert url.endswith(f"/{name}")
@@ -220,9 +220,9 @@ def test_concurrent_changes_each_get_their_own_outcome(three):
     with ThreadPoolExecutor(48) as pool:
         list(pool.map(change, range(150)))
     for endpoint in three.endpoints:
-        urls = client.sqs(endpoint).list_queues(QueueNamePrefix="shared")["QueueUrls"]
+        urls = client.sqs(endpoint).list_queues(QueueNamePrefix="outcome")["QueueUrls"]
         assert [it.rpartition("/")[2] for it in urls] == sorted(
-            f"shared{number}" for number in range(0, 150, 5)
+            f"outcome{number}" for number in range(0, 150, 5)
         )
 
 
