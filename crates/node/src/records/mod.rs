@@ -3,6 +3,7 @@
 mod identities;
 mod rows;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,8 +20,8 @@ use squorum_records::TypedRecords;
 use squorum_records::{Change, ChangeError, RecordError, RecordKey, Records};
 use squorum_store::{StateStore, StoreError};
 use squorum_types::service::ServiceError;
-use squorum_types::{Entropy, GroupId, Timestamp};
-use tokio::time::{Instant, sleep};
+use squorum_types::{Entropy, GroupId, NodeId, Timestamp};
+use tokio::time::{sleep, timeout};
 
 pub use self::rows::{encrypt_row, is_secret};
 use crate::error::{failed_read, unexpected_outcome};
@@ -31,6 +32,8 @@ use crate::quotas::AccountQuotas;
 /// only change that could affect a request is that authentication gets enabled.
 const AGE_FACTOR_WITHOUT_AUTHENTICATION: u32 = 10;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// Number of times that a change polls the members before it waits for their regular reports.
+const EARLY_POLLS_MAX: u32 = 4;
 
 /// Reads records from the local replica of the metadata group, and writes them through its leader.
 ///
@@ -207,7 +210,6 @@ impl RecordStore {
     /// stopped authorizing requests with its stale metadata.
     async fn await_members(&self, age_max: Duration) {
         let (own, index) = (self.meta.group.node(), self.meta.group.applied_index());
-        let deadline = Instant::now() + age_max;
         let has_applied = |node| {
             let report = self.view.report(node);
             report.is_some_and(|report| {
@@ -216,13 +218,20 @@ impl RecordStore {
             })
         };
         let members = self.membership.get();
-        while Instant::now() < deadline {
-            let mut others = members.active().filter(|node| *node != own);
-            if others.all(has_applied) {
-                return;
+        let is_behind = |node: &NodeId| *node != own && !has_applied(*node);
+        let applied = async {
+            for round in 0.. {
+                let behind: BTreeSet<_> = members.active().filter(is_behind).collect();
+                if behind.is_empty() {
+                    return;
+                } else if round < EARLY_POLLS_MAX {
+                    self.view.new_reports(&behind).await;
+                } else {
+                    sleep(POLL_INTERVAL).await;
+                }
             }
-            sleep(POLL_INTERVAL).await;
-        }
+        };
+        let _ = timeout(age_max, applied).await;
     }
 }
 

@@ -73,7 +73,7 @@ impl<'a> Schedule<'a> {
             () = identity_check_pending(gossip, node) => {
                 gossip.view.polls_all_constantly() || self.is_being_checked()
             }
-            true = is_wanted(&mut self.wanted_since, polled_at), if !is_constant => true,
+            true = is_wanted(&mut self.wanted_since, polled_at) => true,
         };
         is_due.then_some(pace)
     }
