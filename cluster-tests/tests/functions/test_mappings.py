@@ -125,10 +125,11 @@ def test_lists_are_filtered_by_queue_and_function(api, connect, queue, take):
 
 
 @pytest.mark.lambda_fact("1.5")
-def test_a_page_has_at_most_100_mappings(api, connect, queue, function):
+@pytest.mark.parametrize("by_queue", [False, True])
+def test_a_page_has_at_most_100_mappings(api, connect, queue, function, by_queue):
     source = queue()
     made = [connect(source, f"{function.name}:{n + 1}", Enabled=False) for n in range(101)]
-    query = {"FunctionName": function.name}
+    query = {"EventSourceArn": source.arn} if by_queue else {"FunctionName": function.name}
     first = api.list_event_source_mappings(**query, MaxItems=10_000)
     assert len(first["EventSourceMappings"]) == 100
     pages = api.get_paginator("list_event_source_mappings").paginate(

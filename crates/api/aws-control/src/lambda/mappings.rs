@@ -174,8 +174,7 @@ pub(super) fn list(context: &Context<'_>) -> Result<Value, LambdaError> {
             let qualifier = mapping.function_arn.strip_prefix(arn);
             qualifier.is_some_and(|it| it.is_empty() || it.starts_with(':'))
         };
-        value("EventSourceArn").is_none_or(|arn| arn == mapping.queue_arn)
-            && function.as_ref().is_none_or(is_of_function)
+        function.as_ref().is_none_or(is_of_function)
     };
     let is_uuid = |text: &str| {
         text.len() == 36 && text.bytes().all(|it| it == b'-' || it.is_ascii_hexdigit())
@@ -185,7 +184,12 @@ pub(super) fn list(context: &Context<'_>) -> Result<Value, LambdaError> {
     }
     let key = |uuid: &str| records::mapping(&own_arn(context, uuid.to_owned()));
     let (mut found, mut after) = (Vec::new(), value("Marker").map(key));
-    while found.len() <= count {
+    if let Some(queue) = value("EventSourceArn") {
+        let is_after_marker = |it: &Mapping| value("Marker") < Some(it.uuid.as_str());
+        found = of_queue(context, queue)?;
+        found.retain(|it| is_listed(it) && is_after_marker(it));
+    }
+    while value("EventSourceArn").is_none() && found.len() <= count {
         let page = context.call.backend.list::<Mapping>(
             &own_prefix(context),
             after.as_ref(),
@@ -208,6 +212,23 @@ pub(super) fn list(context: &Context<'_>) -> Result<Value, LambdaError> {
         response["NextMarker"] = found[count - 1].uuid.as_str().into();
     }
     Ok(response)
+}
+
+/// Returns the caller's mappings from one queue, sorted by UUID, without reading any others.
+fn of_queue(context: &Context<'_>, queue_arn: &str) -> Result<Vec<Mapping>, LambdaError> {
+    let backend = context.call.backend;
+    let prefix = records::pair(&Mapping {
+        account: context.call.caller.account.to_string(),
+        queue_arn: queue_arn.to_owned(),
+        ..Mapping::default()
+    });
+    let mut found: Vec<Mapping> = Vec::new();
+    for uuid in backend.list::<String>(&prefix, None, MAPPINGS_MAX)? {
+        let key = records::mapping(&own_arn(context, uuid.value));
+        found.extend(backend.get::<Mapping>(&key)?.map(|it| it.value));
+    }
+    found.sort_by(|left, right| left.uuid.cmp(&right.uuid));
+    Ok(found)
 }
 
 fn own_arn(context: &Context<'_>, uuid: String) -> MappingArn {

@@ -79,11 +79,12 @@ pub(super) async fn set(context: &Context<'_>, request: Request) -> ActionResult
     Box::pin(authorize_redrive(context, [attribute])).await?;
     let plan = || {
         let (topic, old) = find_active(context)?;
+        let had_filter = !old.filter_policy.is_empty();
         let new = subscription_attributes::with_attributes(old, &topic.arn, [attribute])?;
-        check_filter_count(
-            &new,
-            &records::subscriptions_of(context.service, &topic.arn)?,
-        )?;
+        if !had_filter && !new.filter_policy.is_empty() {
+            let known = records::subscriptions_of(context.service, &topic.arn)?;
+            check_filter_count(&new, &known)?;
+        }
         Ok((
             records::put_subscription(topic.change(), &topic.arn, &new),
             Vec::new(),
