@@ -138,28 +138,37 @@ def publish_http(bed: Testbed) -> Iterator[Figure]:
     return signatures(bed, "publish-http", to_http, to_http(bed, "raw-http", 4000, raw=True))
 
 
+def filtered_us(bed: Testbed, name: str, scope: str, matched: int) -> float:
+    """Each message is a JSON object of about 1 KiB that matches one of the subscriptions. The
+    messages take turns among the first `matched` of them."""
+    topic, queues = bed.create_topic(name), [f"{name}-{n}" for n in range(FILTERS)]
+    bed.create_queues(*queues)
+    for queue in queues:
+        attributes = {"FilterPolicyScope": scope, "FilterPolicy": json.dumps({"kind": [queue]})}
+        bed.call_all([bed.subscription(name, queue, **attributes, **RAW)])
+    bed.settle()
+    fields = {f"field{n}": body(36) for n in range(20)}
+    messages = [
+        {
+            "Message": json.dumps({**fields, "kind": queue}),
+            "MessageAttributes": {"kind": {"DataType": "String", "StringValue": queue}},
+        }
+        for queue in islice(cycle(queues[:matched]), FILTERS)
+    ]
+    requests = [publish_batch(bed, topic, messages[n::BATCH]) for n in range(FILTERS // BATCH)]
+    cpu_us = publish_us(bed, requests, bed.scaled(8000), partial(bed.count, *queues[:matched]))
+    bed.expect(0, *queues[matched:])
+    return cpu_us
+
+
 def filters(bed: Testbed) -> Iterator[Figure]:
-    """Each message is a JSON object of about 1 KiB, and matches exactly one of the subscriptions."""
-    for scope, title in (("MessageBody", "body"), ("MessageAttributes", "attributes")):
-        topic, queues = bed.create_topic(title), [f"{title}-{n}" for n in range(FILTERS)]
-        bed.create_queues(*queues)
-        policies = {queue: json.dumps({"kind": [queue]}) for queue in queues}
-        bed.call_all(
-            bed.subscription(title, queue, FilterPolicyScope=scope, FilterPolicy=policy, **RAW)
-            for queue, policy in policies.items()
-        )
-        bed.settle()
-        fields = {f"field{n}": body(36) for n in range(20)}
-        messages = [
-            {
-                "Message": json.dumps({**fields, "kind": queue}),
-                "MessageAttributes": {"kind": {"DataType": "String", "StringValue": queue}},
-            }
-            for queue in queues
-        ]
-        requests = [publish_batch(bed, topic, messages[n::BATCH]) for n in range(FILTERS // BATCH)]
-        cpu_us = publish_us(bed, requests, bed.scaled(8000), partial(bed.count, *queues))
-        yield Figure(f"filters, {FILTERS} on the {title}", cpu_us, raw_publish(bed), Bar(2))
+    """The bar applies if every message goes to the same queue, as it does in the baseline."""
+    baseline = raw_publish(bed)
+    for name, scope in (("body", "MessageBody"), ("attributes", "MessageAttributes")):
+        cpu_us = filtered_us(bed, name, scope, matched=1)
+        yield Figure(f"filters, {FILTERS} on the {name}", cpu_us, baseline, Bar(2))
+    spread = filtered_us(bed, "spread", "MessageBody", matched=FILTERS)
+    yield Figure(f"filters, on the body, to {FILTERS} queues", spread, baseline)
 
 
 def round_trips(queue: str, count: int) -> Conversation:
