@@ -162,13 +162,13 @@ def filtered_us(bed: Testbed, name: str, scope: str, matched: int) -> float:
 
 
 def filters(bed: Testbed) -> Iterator[Figure]:
-    """The bar applies if every message goes to the same queue, as it does in the baseline."""
+    """Each message matches one subscription, which is either always the same or each in turn."""
     baseline = raw_publish(bed)
     for name, scope in (("body", "MessageBody"), ("attributes", "MessageAttributes")):
         cpu_us = filtered_us(bed, name, scope, matched=1)
         yield Figure(f"filters, {FILTERS} on the {name}", cpu_us, baseline, Bar(2))
     spread = filtered_us(bed, "spread", "MessageBody", matched=FILTERS)
-    yield Figure(f"filters, on the body, to {FILTERS} queues", spread, baseline)
+    yield Figure(f"filters, on the body, to {FILTERS} queues", spread, baseline, Bar(2))
 
 
 def round_trips(queue: str, count: int) -> Conversation:
