@@ -116,6 +116,20 @@ def test_failed_entries_and_lost_responses_keep_the_order(source, target, old, n
     assert_in_order(find(new, "orders.fifo"), 60, groups=3)
 
 
+def test_a_slow_send_does_not_delay_the_deletes_of_other_batches(source, target, old, new):
+    jobs, sends = create_queue(old, "jobs"), itertools.count(1)
+    fill(jobs, 30)
+
+    def slow(action, parameters, forward):
+        if action == "SendMessageBatch" and next(sends) == 3:
+            wait_for(lambda: sum(jobs.counters()) == 10)
+        return forward(parameters)
+
+    with proxy(target, slow) as url:
+        assert migrate(source, url)["moved"] == 30
+    assert next(sends) == 4
+
+
 def test_an_occasional_crash_of_the_source_is_retried(source, target, old, new):
     """moto occasionally responds to a valid receive with the status 500 and no error code."""
     fill(create_queue(old, "jobs"), 30)

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use std::collections::btree_map::Entry;
 use std::time::Duration;
 
-use futures::future::join_all;
+use futures::StreamExt;
+use futures::channel::mpsc::{UnboundedSender, unbounded};
+use futures::future::join;
 use squorum_client::aws::CallError;
 use squorum_client::batches::{self, Limits};
 use squorum_types::limits::BATCH_ENTRIES_MAX;
@@ -64,7 +66,7 @@ impl Transfer {
         messages: &[Message],
         requests: usize,
     ) -> Result<(), QueueError> {
-        let (accepted, blocked) = (RefCell::new(Vec::new()), RefCell::new(BTreeSet::new()));
+        let ((accepted, deletable), blocked) = (unbounded(), RefCell::new(BTreeSet::new()));
         // The entries of a batch succeed or fail separately, so one that fails would be overtaken by
         // the next one of its group.
         let limits = Limits {
@@ -72,10 +74,19 @@ impl Transfer {
             bytes: BATCH_BYTES_MAX,
             ..Limits::new(requests, BATCH_ENTRIES_MAX)
         };
-        let send = async |batch| self.send_all(batch, &accepted, &blocked).await;
-        let sent = batches::run(messages, limits, |it| (self.group_of(it), it.bytes()), send).await;
-        let accepted = accepted.into_inner();
-        let deleted = join_all(accepted.chunks(BATCH_ENTRIES_MAX).map(|it| self.delete(it))).await;
+        let sending = async {
+            let send = async |batch| self.send_all(batch, &accepted, &blocked).await;
+            let sent =
+                batches::run(messages, limits, |it| (self.group_of(it), it.bytes()), send).await;
+            accepted.close_channel();
+            sent
+        };
+        // Deletes do not wait for the end of the round, because their receipt handles could expire.
+        let deletes = deletable.chunks(BATCH_ENTRIES_MAX);
+        let deletes = deletes
+            .map(async |it| self.delete(&it).await)
+            .buffer_unordered(requests);
+        let (sent, deleted) = join(sending, deletes.collect::<Vec<_>>()).await;
         sent.and(deleted.into_iter().collect())
     }
 
@@ -88,7 +99,7 @@ impl Transfer {
     async fn send_all<'a>(
         &self,
         mut batch: Vec<&'a Message>,
-        accepted: &RefCell<Vec<&'a Message>>,
+        accepted: &UnboundedSender<&'a Message>,
         blocked: &RefCell<BTreeSet<&'a str>>,
     ) -> Result<(), QueueError> {
         batch.retain(|it| {
@@ -100,7 +111,7 @@ impl Transfer {
             let (outcomes, mut last_failure) = (self.send(&batch).await?, None);
             for (message, outcome) in std::mem::take(&mut batch).into_iter().zip(outcomes) {
                 match outcome {
-                    Outcome::Accepted => accepted.borrow_mut().push(message),
+                    Outcome::Accepted => _ = accepted.unbounded_send(message),
                     Outcome::Rejected(reason) => {
                         blocked.borrow_mut().extend(self.group_of(message));
                         self.reject(message, reason)?;
