@@ -5,7 +5,7 @@ import os
 import re
 import subprocess
 from pathlib import Path
-from typing import IO
+from typing import IO, Any
 
 from squorum_tests.nodes.node import binary, without_settings
 
@@ -33,9 +33,9 @@ def run_as_user(
     )
 
 
-def run(*words: str, **options) -> subprocess.CompletedProcess[str]:
-    command = [binary("squorum", "SQUORUM_BINARY"), *words]
-    streams = {"stdin": subprocess.DEVNULL, "capture_output": True, "text": True}
+def run(*words: str, **options: Any) -> subprocess.CompletedProcess[str]:
+    command = [str(binary("squorum", "SQUORUM_BINARY")), *words]
+    streams: dict[str, Any] = {"stdin": subprocess.DEVNULL, "capture_output": True, "text": True}
     return subprocess.run(command, timeout=TIMEOUT_SECONDS, check=False, **streams, **options)
 
 

@@ -105,7 +105,10 @@ mod tests {
 
     #[test]
     fn a_truncated_key_and_another_type_of_key_are_rejected() {
-        let der = KeyPair::generate(KeySize::Rsa2048).unwrap().as_der().unwrap();
+        let der = KeyPair::generate(KeySize::Rsa2048)
+            .unwrap()
+            .as_der()
+            .unwrap();
         let other = signature::Ed25519KeyPair::generate().unwrap();
         let other = other.to_pkcs8().unwrap();
         let truncated = (0..der.as_ref().len()).map(|length| &der.as_ref()[..length]);

@@ -152,7 +152,7 @@ mod tests {
         assert_eq!(took(0..=u64::MAX).await, 0.0);
         other.record_client_request(Duration::from_millis(3));
         other.adjust([]);
-        (0..10).for_each(|_| pacer.adjust([other.client_latency()]));
+        (0..30).for_each(|_| pacer.adjust([other.client_latency()]));
         assert_eq!(took(0..=u64::MAX).await, 4.0);
         assert_eq!(took(2 * RATE_MIN..=u64::MAX).await, 2.0);
         assert_eq!(took(0..=RATE_MIN / 2).await, 8.0);
