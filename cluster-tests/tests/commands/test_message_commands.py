@@ -135,7 +135,8 @@ def test_a_redrive_outlives_ctrl_c_until_it_is_canceled(shell, queue):
     assert "--cancel" in shell.error(*redrive, "--rate", "5")
     with shell.terminal(*redrive) as terminal:
         terminal.expect("of 201 messages")
-        shell.run(*redrive, "--cancel")
+        canceled = shell.run(*redrive, "--cancel")
+        assert f"after {jobs.counters()[0]} message" in canceled or "at least" in canceled
         terminal.expect("it was canceled")
         assert terminal.exit_code() == 1
     assert "--destination" in shell.error(*redrive)

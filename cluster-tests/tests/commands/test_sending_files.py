@@ -4,7 +4,9 @@ import json
 
 import pytest
 
+from squorum_tests.sqs.controls import set_controls
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.waiting import wait_for
 from squorum_tests.workloads.taking import take
 
 DOCUMENT = '{\n  "order": 17,\n  "city": "Zürich"\n}\n'
@@ -116,8 +118,26 @@ def test_a_failure_midway_says_how_many_lines_were_sent(shell, queue):
     (shell.home / "orders.jsonl").write_text("\n".join([*LINES[:13], "1" * 2000, *LINES[13:]]))
     error = shell.error("queue", "send", jobs.name, "--file", "orders.jsonl")
     assert "1024" in error.replace(",", "")
-    assert "line 14 after sending 13 messages" in error
+    assert "after sending 13 messages" in error and "first unsent line is 14," in error
     assert jobs.counters() == (13, 0, 0)
+
+
+def test_lines_wait_for_space_in_a_full_queue(shell, queue):
+    jobs = queue()
+    set_controls(jobs, max_messages=15)
+    (shell.home / "orders.jsonl").write_text("\n".join(LINES))
+    with shell.start("queue", "send", jobs.name, "--file", "orders.jsonl") as process:
+        wait_for(lambda: jobs.counters()[0] == 15)
+        set_controls(jobs, max_messages=25)
+        process.communicate()
+    assert process.returncode == 0
+    assert sorted(bodies(jobs, 25)) == sorted(LINES)
+
+
+def test_a_failure_before_the_first_message_prints_no_token(shell):
+    (shell.home / "orders.jsonl").write_text("\n".join(LINES))
+    error = shell.error("queue", "send", "missing", "--file", "orders.jsonl")
+    assert "no messages were sent" in error and "--resume" not in error
 
 
 def test_a_token_continues_only_the_file_and_the_queue_that_it_came_from(shell, queue):

@@ -195,6 +195,8 @@ impl Lines<'_> {
             return Err("is not valid UTF-8; save the file as UTF-8".to_owned());
         } else if line.len() > MESSAGE_BYTES_MAX {
             return Err(too_long());
+        } else if !is_plain && line.contains('\0') {
+            return Err("contains a null character; save the file as UTF-8".to_owned());
         } else if !is_plain && let Some(character) = line.chars().find(is_forbidden) {
             return Err(format!("contains the control character {character:?}"));
         }
@@ -220,7 +222,7 @@ impl Lines<'_> {
         {
             true => Ok(Some(group)),
             false => Err(format!(
-                "has no field {field:?} with 1 to {FIFO_ID_BYTES_MAX} ASCII letters, digits or punctuation marks"
+                "needs the field {field:?}, with 1 to {FIFO_ID_BYTES_MAX} ASCII letters, digits or punctuation marks and no spaces"
             )),
         }
     }

@@ -57,7 +57,9 @@ impl OutgoingArguments {
                 "--deduplication-id applies to one message, but the file has one on each line",
             )),
             None if has_groups => Ok(()),
-            None => self.send(destination, |_| Ok(())),
+            None => self
+                .send(destination, |_| Ok(()))
+                .map_err(|error| RequestError::Other(format!("{error}, or --group-field NAME"))),
         }
     }
 

@@ -57,6 +57,7 @@ pub(crate) struct Destination<'a, F> {
 struct State {
     checkpoint: [u64; LANES + 2],
     sent: usize,
+    has_response: bool,
     /// The lines that may have arrived although they were not acknowledged.
     unknown: BTreeSet<u64>,
     /// The responses that have not been printed yet.
@@ -97,6 +98,7 @@ impl<F: AsyncFn(&Client, Vec<(&Line, Option<String>)>) -> Result<Value, CallErro
         let state = RefCell::new(State {
             checkpoint: start,
             sent: 0,
+            has_response: false,
             unknown: BTreeSet::new(),
             results: BTreeMap::new(),
             needs_ids: false,
@@ -179,8 +181,13 @@ impl<F: AsyncFn(&Client, Vec<(&Line, Option<String>)>) -> Result<Value, CallErro
                 Err(error) if error.has_code("BatchRequestTooLong") && is_safe && bytes > 0 => {
                     state.batch_bytes /= 2
                 }
+                Err(error) if error.has_code("BatchRequestTooLong") && is_safe => {
+                    return Err(RequestError::other(
+                        "the line is larger than the destination's limit for a message",
+                    ));
+                }
                 // A node that has never responded is more likely a wrong address than a restart.
-                Err(_) if is_transient && is_safe && state.sent > 0 && backoff.wait() => {}
+                Err(_) if is_transient && is_safe && state.has_response && backoff.wait() => {}
                 result => return result,
             }
         }
@@ -202,6 +209,7 @@ impl<F: AsyncFn(&Client, Vec<(&Line, Option<String>)>) -> Result<Value, CallErro
         let id = |line: &Line| random.map(|it| format!("squorum-{it:x}-{}", line.number));
         let response = (self.request)(client, batch.iter().map(|it| (*it, id(it))).collect()).await;
         let state = &mut *state.borrow_mut();
+        state.has_response |= matches!(response, Ok(_) | Err(CallError::Rejected { .. }));
         let mut response = response.inspect_err(|error| {
             state.unknown.extend(
                 batch
@@ -285,10 +293,20 @@ impl<F: AsyncFn(&Client, Vec<(&Line, Option<String>)>) -> Result<Value, CallErro
         if self.output == Output::Json && state.sent > 0 {
             let _ = write("]}\n");
         }
+        if state.checkpoint[..LANES] == [0; LANES] && state.unknown.is_empty() {
+            return Err(RequestError::Other(format!(
+                "no messages were sent: {error}"
+            )));
+        }
         let line = pending
             .iter()
             .find(|it| it.number > state.checkpoint[self.lane(it)]);
-        let line = line.map_or(String::new(), |it| format!(" at line {}", it.number));
+        let line = line.map_or(String::new(), |it| {
+            format!(
+                "The first unsent line is {}, but later ones may have been sent.\n",
+                it.number
+            )
+        });
         let unless = if self.resource.is_fifo() {
             " after more than five minutes"
         } else {
@@ -303,7 +321,7 @@ impl<F: AsyncFn(&Client, Vec<(&Line, Option<String>)>) -> Result<Value, CallErro
         };
         let token = state.checkpoint.map(|it| it.to_string()).join("-");
         Err(RequestError::Other(format!(
-            "stopped{line} after sending {sent}: {error}\n{unknown}To continue, repeat the command with --resume {token}"
+            "stopped after sending {sent}: {error}\n{line}{unknown}To continue, repeat the command with --resume {token}"
         )))
     }
 }

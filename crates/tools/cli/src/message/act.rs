@@ -235,7 +235,7 @@ impl Action {
 
 impl Outcome {
     /// Returns `true` if no request for the message can have taken effect.
-    fn is_untouched(&self) -> bool {
+    pub(super) fn is_untouched(&self) -> bool {
         self.outcome == MessageOutcome::Retry && self.reason.is_none()
     }
 

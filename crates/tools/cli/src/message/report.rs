@@ -46,6 +46,14 @@ pub(super) fn print(
     }
     say(text.trim_end());
     let mut lines = Vec::from_iter(error.clone());
+    let (untried, failures): (Vec<_>, Vec<_>) =
+        failures.into_iter().partition(|it| it.is_untouched());
+    if !untried.is_empty() {
+        lines.push(format!(
+            "The command stopped before {}. Run it again to continue.",
+            count(untried.len(), "message")
+        ));
+    }
     if !failures.is_empty() {
         let (verb, messages) = (action.verb.name(), count(failures.len(), "message"));
         lines.push(format!("could not {verb} {messages}:"));
@@ -64,8 +72,7 @@ pub(super) fn print(
 }
 
 fn describe(failure: &Outcome) -> String {
-    let reason = failure.reason.as_deref();
-    let reason = reason.unwrap_or("The command stopped before this message.");
+    let reason = failure.reason.as_deref().unwrap_or_default();
     format!("  {}: {}", line(&failure.message_id), line(reason))
 }
 

@@ -38,6 +38,12 @@ struct Task {
     started_timestamp: u64,
 }
 
+impl Task {
+    fn has_ended(&self) -> bool {
+        !matches!(self.status.as_str(), "RUNNING" | "CANCELLING")
+    }
+}
+
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct Tasks {
@@ -62,15 +68,31 @@ pub(super) fn cancel(
     queue: &Resource,
     output: Output,
 ) -> Result<String, RequestError> {
-    let handle = find(connection, queue, None)?.and_then(|task| task.task_handle);
-    let handle =
-        handle.ok_or_else(|| RequestError::Other(format!("no redrive of {queue} is running")))?;
-    let input = json!({"TaskHandle": handle});
-    let result: Value = connection.sqs(queue, "CancelMessageMoveTask", &input)?;
-    let moved = result["ApproximateNumberOfMessagesMoved"].as_u64();
-    let moved = count(moved.unwrap_or(0) as usize, "message");
-    output.choose(&result, || {
-        format!("Canceled the redrive of {queue} after about {moved}.")
+    let task = find(connection, queue, None)?;
+    let running = task.and_then(|task| Some((task.task_handle?, task.started_timestamp)));
+    let (handle, started_at) =
+        running.ok_or_else(|| RequestError::Other(format!("no redrive of {queue} is running")))?;
+    let _: Value = connection.sqs(
+        queue,
+        "CancelMessageMoveTask",
+        &json!({"TaskHandle": handle}),
+    )?;
+    // The count lags behind until the messages that are on their way have arrived.
+    let deadline = Instant::now() + STALL;
+    let (is_final, moved) = loop {
+        let task = retry(|| find(connection, queue, Some(started_at)))?;
+        let (is_final, moved) = task.map_or((false, 0), |it| (it.has_ended(), it.moved));
+        if is_final || Instant::now() >= deadline {
+            break (is_final, moved);
+        }
+        std::thread::sleep(POLL_INTERVAL);
+    };
+    output.choose(&json!({"ApproximateNumberOfMessagesMoved": moved}), || {
+        let (bound, moved) = (
+            if is_final { "" } else { "at least " },
+            count(moved as usize, "message"),
+        );
+        format!("Canceled the redrive of {queue} after {bound}{moved}.")
     })
 }
 
@@ -118,7 +140,7 @@ fn wait(connection: &Connection, queue: &Resource) -> Result<Task, RequestError>
     loop {
         let task = retry(|| find(connection, queue, started_at))?;
         let task = task.ok_or_else(|| RequestError::other("the task is no longer listed"))?;
-        if !matches!(task.status.as_str(), "RUNNING" | "CANCELLING") {
+        if task.has_ended() {
             return Ok(task);
         }
         started_at = Some(task.started_timestamp);

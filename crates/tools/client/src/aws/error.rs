@@ -93,7 +93,8 @@ impl CallError {
     pub fn may_have_effect(&self) -> bool {
         match self {
             CallError::Exchange(_, error) => !error.is_unsent(),
-            _ => self.response().is_none_or(|(status, ..)| status >= 500),
+            _ => (self.response())
+                .is_none_or(|(status, code, _)| status >= 500 && !code.contains("Throttl")),
         }
     }
 

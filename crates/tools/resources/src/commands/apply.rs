@@ -19,6 +19,7 @@ use crate::apply::{ApplyError, Target, UNCHECKED, Undeclared};
 use crate::file::{self, FileError};
 use crate::model::{Kind, Resources, is_empty};
 use crate::plan::{self, Action, Change, Difference, short_lived_pairings};
+use crate::remote::CONCURRENT_REQUESTS;
 use crate::scope::Scope;
 
 const ERROR_STATUS: u8 = 2;
@@ -102,7 +103,7 @@ impl Arguments {
         on_stop(|code| {
             let done = count(DONE.load(Ordering::Relaxed), "change");
             report_error(format!(
-                "interrupted after {done}; apply the file again to continue"
+                "interrupted after {done}, and up to {CONCURRENT_REQUESTS} more may have been made; apply the file again to continue"
             ));
             std::process::exit(code.into());
         })?;
