@@ -148,6 +148,7 @@ def test_settings_are_all_explained(tmp_path):
         "allowed-hosts",
         "allowed-regions",
         "quota-overrides",
+        "snapshot-mib-per-second",
         *(it for it in defaults if it.startswith("max-")),
     }
     # Their defaults depend on the machine.

@@ -156,5 +156,6 @@ def test_an_interrupt_says_how_to_continue(tmp_path):
         ) as process:
             route.wait_for(1)
             process.send_signal(signal.SIGINT)
-            assert "after 0 changes; apply the file again" in process.communicate(timeout=60)[1]
+            expected = "after 0 changes, and up to 32 more may have been made; apply the file again"
+        assert expected in process.communicate(timeout=60)[1]
     assert process.returncode == 130

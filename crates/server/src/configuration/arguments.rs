@@ -455,7 +455,7 @@ pub(crate) struct ServeArguments {
     #[arg(help_heading = STORAGE)]
     pub(super) log_retention_mib: Option<u32>,
 
-    /// Maximum rate at which this node sends snapshots, in MiB per second [default: the rate that client requests leave room for]
+    /// Maximum rate at which this node sends snapshots, in MiB per second [default: unlimited]
     #[arg(long, env = "SQUORUM_SNAPSHOT_MIB_PER_SECOND", value_name = "MIB")]
     #[arg(value_parser = clap::value_parser!(u32).range(SNAPSHOT_MIB_PER_SECOND))]
     #[arg(help_heading = STORAGE)]
