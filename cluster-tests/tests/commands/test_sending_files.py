@@ -118,7 +118,8 @@ def test_a_failure_midway_says_how_many_lines_were_sent(shell, queue):
     (shell.home / "orders.jsonl").write_text("\n".join([*LINES[:13], "1" * 2000, *LINES[13:]]))
     error = shell.error("queue", "send", jobs.name, "--file", "orders.jsonl")
     assert "1024" in error.replace(",", "")
-    assert "after sending 13 messages" in error and "first unsent line is 14," in error
+    assert "after sending 13 messages" in error
+    assert "first unsent line is 14," in error
     assert jobs.counters() == (13, 0, 0)
 
 
@@ -137,7 +138,8 @@ def test_lines_wait_for_space_in_a_full_queue(shell, queue):
 def test_a_failure_before_the_first_message_prints_no_token(shell):
     (shell.home / "orders.jsonl").write_text("\n".join(LINES))
     error = shell.error("queue", "send", "missing", "--file", "orders.jsonl")
-    assert "no messages were sent" in error and "--resume" not in error
+    assert "no messages were sent" in error
+    assert "--resume" not in error
 
 
 def test_a_token_continues_only_the_file_and_the_queue_that_it_came_from(shell, queue):

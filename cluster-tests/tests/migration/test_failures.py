@@ -127,7 +127,7 @@ def test_a_slow_send_does_not_delay_the_deletes_of_other_batches(source, target,
 
     with proxy(target, slow) as url:
         assert migrate(source, url)["moved"] == 30
-    assert next(sends) == 4
+    assert (next(sends), find(new, "jobs").counters()) == (4, (30, 0, 0))
 
 
 def test_an_occasional_crash_of_the_source_is_retried(source, target, old, new):
