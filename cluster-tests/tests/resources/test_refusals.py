@@ -157,5 +157,5 @@ def test_an_interrupt_says_how_to_continue(tmp_path):
             route.wait_for(1)
             process.send_signal(signal.SIGINT)
             expected = "after 0 changes, and up to 32 more may have been made; apply the file again"
-        assert expected in process.communicate(timeout=60)[1]
+            assert expected in process.communicate(timeout=60)[1]
     assert process.returncode == 130

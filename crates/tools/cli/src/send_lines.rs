@@ -28,8 +28,8 @@ const PENDING_BYTES_MAX: usize = 16 << 20;
 
 /// The last line that was sent in each lane, a checksum of all sent lines, and the random part of
 /// the deduplication IDs.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Checkpoint([u64; LANES + 2]);
+#[derive(Clone, Debug)]
+pub(crate) struct Checkpoint(Box<[u64; LANES + 2]>);
 const CHECKSUM: usize = LANES;
 const RANDOM: usize = LANES + 1;
 
@@ -80,7 +80,7 @@ impl<F: AsyncFn(&Client, Vec<(&Line, Option<String>)>) -> Result<Value, CallErro
         let mut start = [0; LANES + 2];
         (start[CHECKSUM], start[RANDOM]) = (checksum(0, &self.resource.arn()), rand::random());
         let (mut skipped, mut total) = (start[CHECKSUM], 0);
-        let start = lines.arguments.resume.map_or(start, |it| it.0);
+        let start = lines.arguments.resume.as_ref().map_or(start, |it| *it.0);
         lines.for_each(|line| {
             match line.number <= start[self.lane(&line)] {
                 true => skipped ^= checksum(line.number, &line.body),

@@ -49,7 +49,7 @@ enum TopicCommand {
     /// Subscribe a queue, a web service or a function to a topic
     Subscribe(subscribe::SubscribeArguments),
     /// Publish a message and show which subscriptions match it
-    Publish(Box<publish::PublishArguments>),
+    Publish(publish::PublishArguments),
     /// Remove a subscription
     Unsubscribe(subscribe::UnsubscribeArguments),
     /// Delete a topic and its subscriptions
